@@ -1622,10 +1622,10 @@ spec:
                           minimum: 1
                           maximum: 10080
                     recordPrivateCalls:
-                      description: Records the function and the arguments of private contract calls in the audit log, as those of public calls are. By default, they are not recorded.
+                      description: Records the function and the arguments of private contract calls in the audit log, and keeps them with their approval requests. By default, they are erased when the request ends.
                       type: boolean
                     recordPrivateTransfers:
-                      description: Records the recipient and amount of every private token transfer in the audit log and the history. By default, they are recorded only where a token rule limits them.
+                      description: Records the terms of every private token transfer in the audit log, the history, events and statements, and keeps them with approval requests. By default, only a waiting request has them.
                       type: boolean
                 statements:
                   description: Account statements, and events about received funds.

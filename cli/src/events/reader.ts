@@ -85,6 +85,7 @@ function eventLine({ timestamp, type, data }: SignerEvent): string {
   const amount = amountOf(data);
   const fields = [
     ...[timestamp, type.padEnd(22), account],
+    data.private && 'private',
     amount && withToken(`${direction === 'debit' ? '-' : ''}${amount}`, token),
     counterparty &&
       `${direction === 'credit' ? 'from' : 'to'} ${withName(counterparty, data.counterpartyName ?? data.recipientName)}`,

@@ -54,8 +54,9 @@ export interface Approval extends Terms {
   readonly state: string;
   readonly account: string;
   readonly token: string;
-  readonly recipient: string;
-  readonly amount: string;
+  /** A private request that has ended has neither recipient nor amount. */
+  readonly erased?: true;
+  readonly recipient?: string;
   readonly reference?: string;
   readonly sendReference?: true;
   readonly private: boolean;
@@ -78,9 +79,8 @@ export type RestrictedApproval = Pick<Approval, 'id' | 'state' | 'transactionId'
 export type Transfer = Terms &
   Costs & {
     readonly id: string;
-    readonly receiver: string;
-    readonly token?: string;
-    readonly amount: string;
+    /** Absent, like the amount, for an approval whose private terms are erased. */
+    readonly receiver?: string;
   } & (
     | {
         readonly state: 'mined';

@@ -204,6 +204,7 @@ const approvalListing: Listing<Approval> = {
     closed_by_name: ({ closedBy }) => closedBy?.name,
     file_name: ({ file }) => file?.name,
     contract: ({ call }) => call?.contractAddress ?? call?.to,
+    terms: ({ erased }) => erased && 'erased',
   },
   text: {
     ...peopleText,

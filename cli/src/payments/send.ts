@@ -158,7 +158,8 @@ export async function reportOutcome(
 /** Returns the amount, token, recipient and parties as a part of a sentence. */
 export function describeTerms(terms: Terms & { readonly receiver?: string }): string {
   const parties = partiesOf(terms);
-  return `${withToken(amountOf(terms)!, terms.token)} to ${withName(terms.receiver, terms.recipientName)}${parties ? ` (private for ${parties})` : ''}`;
+  const to = withName(terms.receiver, terms.recipientName) ?? 'an unrecorded recipient';
+  return `${withToken(amountOf(terms)!, terms.token)} to ${to}${parties ? ` (private for ${parties})` : ''}`;
 }
 
 function describe(transfer: Transfer): string {

@@ -188,13 +188,13 @@ const specShape = z.strictObject({
         .boolean()
         .optional()
         .describe(
-          'Records the function and the arguments of private contract calls in the audit log, as those of public calls are. By default, they are not recorded.',
+          'Records the function and the arguments of private contract calls in the audit log, and keeps them with their approval requests. By default, they are erased when the request ends.',
         ),
       recordPrivateTransfers: z
         .boolean()
         .optional()
         .describe(
-          'Records the recipient and amount of every private token transfer in the audit log and the history. By default, they are recorded only where a token rule limits them.',
+          'Records the terms of every private token transfer in the audit log, the history, events and statements, and keeps them with approval requests. By default, only a waiting request has them.',
         ),
     })
     .prefault({})

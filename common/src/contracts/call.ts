@@ -19,7 +19,7 @@ export const callView = z
       .meta({ description: "The contract's name as a payee, or the symbol that it claims." }),
     function: z.string().optional().meta({ description: 'The signature, if the signer knows it.' }),
     value: z.string().meta({ description: 'The coin that is sent, in wei.' }),
-    dataBytes: z.int(),
+    dataBytes: z.int().optional().meta({ description: 'Absent if the request is erased.' }),
     arguments: z.array(callArgument).optional().meta({ description: 'Absent in a list, like the following fields.' }),
     data: z.string().optional().meta({ description: 'The calldata or creation code that is signed.' }),
     codeHash: z

@@ -33,6 +33,10 @@ const eventData = statementEntry
     recipient: z.string().optional(),
     recipientName: payeeNameField,
     operation: z.literal('mint').optional(),
+    private: z.literal(true).optional().meta({
+      description:
+        'Set for a private payment, request or token. Amounts, recipients, references and reasons are then absent, unless spec.audit records them.',
+    }),
     approvalId: z.uuid().optional(),
     contract: z.string().optional().meta({ description: 'The contract of a call. Absent for a creation.' }),
     contractName: z.string().optional().meta({ description: "The payee's name or token symbol of `contract`." }),

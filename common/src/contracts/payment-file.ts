@@ -8,6 +8,8 @@ export const MAX_FILE_ROWS = 10_000;
 
 const token = z.string().optional().meta({ description: 'Absent for the native coin.' });
 
+const term = z.string().optional().meta({ description: 'Absent if a private file is erased, and in its events.' });
+
 export const fileProblem = z
   .strictObject({
     line: z.int().optional().meta({ description: 'Absent if the problem concerns the whole file.' }),
@@ -26,15 +28,15 @@ export type FileProblem = z.output<typeof fileProblem>;
 
 const fileRow = z.strictObject({
   line: z.int().meta({ description: 'The line in `file`, or the position in `rows`, counted from 1.' }),
-  recipient: z.string(),
+  recipient: term,
   recipientName: z.string().optional(),
   token,
-  amount: z.string(),
+  amount: term,
   amountText: z.string(),
-  reference: z.string(),
+  reference: z.string().optional().meta({ description: 'Absent for an unsigned row of an erased private file.' }),
 });
 
-export const fileTotal = z.strictObject({ token, count: z.int(), amount: z.string(), amountText: z.string() });
+export const fileTotal = z.strictObject({ token, count: z.int(), amount: term, amountText: z.string() });
 export type FileTotal = z.output<typeof fileTotal>;
 
 const summary = {

@@ -4,7 +4,7 @@ import { deployToken } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { policy } from '@quorum-operator/common/api/policies.ts';
 import { PAYEES_FILE, policiesDocument } from '@quorum-operator/common/policies/document.ts';
 import { createLogger } from '@quorum-operator/signer-sidecar/base/log.ts';
-import { startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
+import { type GatewayOverrides, startGateway } from '@quorum-operator/signer-sidecar/programs/gateway.ts';
 import { namedTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/named-token.ts';
 import {
   AUDIENCE,
@@ -47,6 +47,7 @@ export async function startPageGateway(
   chain: Chain,
   signIn: Parameters<typeof testConfig>[1],
   signer: SignerChanges = {},
+  overrides: GatewayOverrides = {},
 ) {
   const hsm = await makeTestToken();
   stack.defer(async () => {
@@ -74,7 +75,7 @@ export async function startPageGateway(
     upstream: { http: chain.url, ws: chain.url.replace('http', 'ws') },
     signer: tokenSigner(hsm, { policiesFile, ...signer }),
   });
-  const gateway = await startGateway(config, createLogger('silent', 'door'));
+  const gateway = await startGateway(config, createLogger('silent', 'door'), overrides);
   stack.defer(() => gateway.stop());
   const port = gateway.ports.door;
   const url = `https://localhost:${port}/page/`;
@@ -90,7 +91,7 @@ export async function startPageGateway(
 }
 
 /** Starts a bank that has no administrator yet. */
-export async function startNewBank(stack: AsyncDisposableStack, signer?: SignerChanges) {
+export async function startNewBank(stack: AsyncDisposableStack, signer?: SignerChanges, overrides?: GatewayOverrides) {
   const [pki, chain] = await Promise.all([TestPki.create(), TestChain.start('istanbul')]);
   const provider = await startProvider(stack, pki, ROLES);
   const { issuer, keys } = provider;
@@ -108,6 +109,7 @@ export async function startNewBank(stack: AsyncDisposableStack, signer?: SignerC
       page: { issuer, clientId: CLIENT_ID, scopes: ['payments'] },
     },
     signer,
+    overrides,
   );
   provider.register(url);
 
@@ -126,8 +128,8 @@ export async function startNewBank(stack: AsyncDisposableStack, signer?: SignerC
   return { url, port, pin, pki, chain, token, provider, rest, declare, watch };
 }
 
-export async function startBank(stack: AsyncDisposableStack) {
-  const bank = await startNewBank(stack);
+export async function startBank(stack: AsyncDisposableStack, overrides?: GatewayOverrides) {
+  const bank = await startNewBank(stack, {}, overrides);
   const { port, pki, pin, provider, rest } = bank;
   const { issuer } = provider;
   const session = await bootstrapAndOpenSession(port, pki, await provider.token('adele'), pin);

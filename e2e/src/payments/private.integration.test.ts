@@ -131,12 +131,12 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     expect(await storedText()).not.toMatch(new RegExp(`Acme|${receiver.slice(2)}`));
   });
 
-  test('enforces a daily limit on the private payload, and records only the amount', async () => {
+  test('enforces a daily limit on the private payload, and records no amount of a payment', async () => {
     await declare({ maxPerDay: '100' });
     const { id } = await pay('60');
     expect((await sendByRpc(41)).error.data.rule).toBe('maxPerDay');
     expect((await pay('40', { dryRun: true })).limits).toMatchObject([{ remaining: '40' }]);
-    expect((await call('payer', `/v1/transactions/${id}`)).amount).toBe('60');
+    expect((await call('payer', `/v1/transactions/${id}`)).amount).toBeUndefined();
     expect(await storedText()).not.toContain(receiver.slice(2));
   });
 
@@ -199,10 +199,10 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     expect([received, input.length, referenceIn(payload)]).toEqual(['11', 2 + 2 * 64, 'invoice-2']);
   });
 
-  test('pays only with the parties of the token rule, and records them', async () => {
+  test('pays only with the parties of the token rule, and records them on request', async () => {
     const privateFor = [organization.tesseras[1].publicKey];
     const unknown = [Buffer.alloc(32, 7).toString('base64')];
-    await declare({ privateFor, approval: { roles: ['approver'] } });
+    await declare({ privateFor, approval: { roles: ['approver'] } }, { recordPrivateTransfers: true });
     expect((await pay('13')).rule).toBe('privateFor');
     expect((await pay('13', { privateFor: unknown })).rule).toBe('privateFor');
     expect((await sendByRpc(13)).error.data.rule).toBe('privateFor');
@@ -221,14 +221,14 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     );
   });
 
-  test('confirms a private mint, and records the amount that its limit examines', async () => {
+  test('confirms a private mint within its limit', async () => {
     await declare({ mint: { maxPerTransaction: '20' } });
     expect((await pay('21', { operation: 'mint' })).rule).toBe('mint.maxPerTransaction');
     const { id, received } = await pay('20', { operation: 'mint' });
     expect(received).toBe('20');
     await expect
       .poll(() => call('payer', `/v1/transactions/${id}`), { timeout: 60_000 })
-      .toMatchObject({ operation: 'mint', amount: '20', outcome: 'moved' });
+      .toMatchObject({ operation: 'mint', outcome: 'moved' });
   });
 
   test('signs an approved call with its parties, and audits its arguments only on request', async () => {

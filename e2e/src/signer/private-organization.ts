@@ -11,7 +11,7 @@ import {
   testSigner,
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
-import { pino } from 'pino';
+import { type Logger, pino } from 'pino';
 import { TestNetwork } from '../../fixtures/quorum/test-network.ts';
 import { LocalTessera } from '../goquorum/local-tessera.ts';
 
@@ -123,7 +123,7 @@ export class PrivateOrganization {
   }
 
   /** Only the validator's gateway observes the ledger, to test an observer whose node has no private state. */
-  async startGateway(name: GatewayName, settings: object = {}): Promise<void> {
+  async startGateway(name: GatewayName, settings: object = {}, logger: Logger = log): Promise<RunningGateway> {
     const ports = name === 'deployment' ? undefined : this.#network.ports(NODES.indexOf(name));
     const tessera = this.#tesseraOf(name);
     const role = ports === undefined ? 'Signer' : tessera === undefined ? 'Validator' : 'Member';
@@ -139,8 +139,9 @@ export class PrivateOrganization {
     config.listen.door.port = this.ports[name];
     const ledgerOutput = { write: async (lines: readonly string[]) => void this.ledgerLines.push(...lines) };
     const ledger = name === 'validator' ? { ledgerOutput } : { ledger: false as const };
-    const gateway = await startGateway(config, log, { hsm: this.hsm, store: this.store, pollMs: 200, ...ledger });
+    const gateway = await startGateway(config, logger, { hsm: this.hsm, store: this.store, pollMs: 200, ...ledger });
     this.#gateways.set(name, gateway);
+    return gateway;
   }
 
   async remove(): Promise<void> {

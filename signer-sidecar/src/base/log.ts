@@ -14,7 +14,9 @@ const secret = [
   'ticket',
   'token',
 ];
-const paths = secret.flatMap((name) => [`["${name}"]`, `*["${name}"]`, `*.*["${name}"]`]);
+/** A database error quotes the statement's values in these fields, and they can be the terms of a private payment. */
+const quoting = ['err.detail', 'err.params', 'err.where'];
+const paths = [...secret.flatMap((name) => [`["${name}"]`, `*["${name}"]`, `*.*["${name}"]`]), ...quoting];
 
 export function createLogger(level: string, name: string, destination?: DestinationStream): Logger {
   const options = {

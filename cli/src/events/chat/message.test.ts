@@ -39,6 +39,27 @@ test('a waiting payment has its requester, amount, token, payee and reference', 
   ]);
 });
 
+test.each(['approval.requested', 'approval.partly_paid', 'call.rejected', 'funds.unrecorded_debit'])(
+  'a private %s has none of its terms, even if the feed has them',
+  (type) => {
+    const more = {
+      counterparty: '0xcc',
+      contract: '0x70',
+      callSummary: 'call of f',
+      fileName: 'f',
+      reason: 'too much',
+    };
+    const totals = type === 'approval.partly_paid' ? [total(5)] : undefined;
+    expect(factsOf(type, { ...PAYMENT, ...more, totals, paid: totals, private: true })).toEqual([
+      'Requester: Alice Ng (alice)',
+      'Account: 0xaa (main)',
+      'Terms: Private',
+      'Time: 2026-01-05 10:00 UTC',
+      'ID: a1',
+    ]);
+  },
+);
+
 test("a file has its totals and what was paid, and not one total as the file's amount", () => {
   const file = { approvalId: 'a1', amount: '1', totals: [5, 4, 3, 2].map(total), paid: [total(1)], unconfirmed: [] };
   expect(factsOf('approval.partly_paid', file).slice(0, 5)).toEqual([

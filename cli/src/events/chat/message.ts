@@ -69,7 +69,8 @@ export function messageOf(event: SignerEvent, { pageUrl, hasDetails }: MessageOp
   const { type, timestamp, data } = event;
   if (type.startsWith('payment.') && (data.approvalId === undefined || data.fileRow)) return undefined;
   const facts: Fact[] = [
-    ...(hasDetails ? detailsOf(event) : []),
+    ...(hasDetails ? detailsOf(data.private ? withoutTerms(event) : event) : []),
+    ['Terms', data.private && 'Private'],
     ['Time', `${timestamp.slice(0, 16).replace('T', ' ')} UTC`],
     ['ID', data.approvalId ?? data.changeId],
   ];
@@ -92,6 +93,12 @@ function kindOf({ type, data }: SignerEvent): string {
   if (type.startsWith('change.')) return data.changeKind === 'recovery' ? 'Recovery' : 'Change';
   if (type.startsWith('call.')) return 'Contract call';
   return data.totals ? 'Payment file' : 'Payment';
+}
+
+/** A channel is no party to a private contract, even if the signer records its terms. The chain shows the account and the hash. */
+function withoutTerms(event: SignerEvent): SignerEvent {
+  const { account, address, approvalId, user, by, hash } = event.data;
+  return { ...event, data: { account, address, approvalId, user, by, hash } };
 }
 
 /** Free text is quoted and comes last, so that it cannot pass for another fact. */

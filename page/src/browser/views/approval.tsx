@@ -85,6 +85,7 @@ function Details({ request, reload }: Props): VNode {
         </Notice>
       )}
       <Warnings of={warnings} />
+      {request.erased && <Notice tone="note">This request was private. Its terms were erased when it ended.</Notice>}
       {file ? (
         <FileReview {...file} more={{ ...more, ...sourceFacts(request) }} withState={file.progress !== undefined} />
       ) : call ? (

@@ -41,9 +41,17 @@ export function ApprovalBadge({ state, approvers, required, blocked, file }: Sch
 }
 
 const COLUMNS: Columns<Schemas['Approval']> = {
-  Reference: ({ id, file, call, reference }) => (
+  Reference: ({ id, file, call, reference, erased }) => (
     <a href={`#/approvals/${id}`}>
-      <Text of={call ? callTitle(call) : file ? (file.name ?? 'Payment file') : (reference ?? 'No reference')} />
+      <Text
+        of={
+          call
+            ? callTitle(call)
+            : file
+              ? (file.name ?? 'Payment file')
+              : (reference ?? (erased ? 'Private payment' : 'No reference'))
+        }
+      />
     </a>
   ),
   Requested: ({ user, requestedAt }) => (
@@ -56,11 +64,12 @@ const COLUMNS: Columns<Schemas['Approval']> = {
   ),
   Payee: ({ file, call, recipient, recipientName }) => {
     if (call) return call.to ? <Address of={call.to} name={`Contract ${call.toName ?? ''}`} /> : 'New contract';
-    return file ? counted(file.count, 'payment') : <Address of={recipient} name={recipientName} />;
+    if (file) return counted(file.count, 'payment');
+    return recipient ? <Address of={recipient} name={recipientName} /> : 'Not recorded';
   },
   Amount: (request) =>
     request.call
-      ? request.amount !== '0' && amountOf({ amount: request.amount })
+      ? request.call.value !== '0' && amountOf({ amount: request.call.value })
       : (request.file?.totals ?? [request]).map((total) => (
           <p key={total.token}>
             {request.operation === 'mint' && 'Mint '}

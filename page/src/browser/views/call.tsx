@@ -43,10 +43,12 @@ export function CallTerms({ of: call, more }: { of: Call; more: Record<string, C
             </div>
           ))}
         </dl>
-        <details>
-          <summary>All data, {dataBytes.toLocaleString('en')} bytes</summary>
-          <code class="whole">{data}</code>
-        </details>
+        {dataBytes !== undefined && (
+          <details>
+            <summary>All data, {dataBytes.toLocaleString('en')} bytes</summary>
+            <code class="whole">{data}</code>
+          </details>
+        )}
       </section>
       <section class="card stack">
         <h2>Request</h2>

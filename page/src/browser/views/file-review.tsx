@@ -28,7 +28,8 @@ export function FileReview({ name, totals, rows = [], warnings = [], more, withS
   const warned = rows.filter(({ line }) => byLine.get(line)!.length > 0);
   const payees = useMemo(() => payeeTotals(rows), [rows]);
   const terms: Columns<PayeeTotal | Row> = {
-    Payee: ({ recipient, recipientName }) => <Address of={recipient} name={recipientName} />,
+    Payee: ({ recipient, recipientName }) =>
+      recipient ? <Address of={recipient} name={recipientName} /> : 'Not recorded',
     ...(totals.length > 1 && { Token: ({ token }) => <Token of={token} /> }),
   };
   const columns = rowColumns(terms, withState);
@@ -49,13 +50,17 @@ export function FileReview({ name, totals, rows = [], warnings = [], more, withS
           />
         </>
       )}
-      <h2>Totals per payee</h2>
-      <Table
-        what="payees"
-        columns={{ ...terms, Rows: ({ count }: PayeeTotal) => count, Amount: amountOf }}
-        rows={payees}
-        perPage={10}
-      />
+      {payees.length > 0 && (
+        <>
+          <h2>Totals per payee</h2>
+          <Table
+            what="payees"
+            columns={{ ...terms, Rows: ({ count }: PayeeTotal) => count, Amount: amountOf }}
+            rows={payees}
+            perPage={10}
+          />
+        </>
+      )}
       <h2>All rows</h2>
       <AllRows columns={columns} rows={rows} />
     </>

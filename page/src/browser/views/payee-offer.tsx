@@ -38,7 +38,7 @@ export const warnsOfUnknownPayee = (warnings: readonly { reason: string }[] = []
 export function unknownRecipients({ rows = [], warnings }: Schemas['PaymentFile']): string[] {
   const byLine = new Map(rows.map(({ line }) => [line, [] as typeof warnings]));
   for (const warning of warnings) byLine.get(warning.line!)?.push(warning);
-  return rows.flatMap(({ line, recipient }) => (warnsOfUnknownPayee(byLine.get(line)) ? recipient : []));
+  return rows.flatMap(({ line, recipient }) => (recipient && warnsOfUnknownPayee(byLine.get(line)) ? recipient : []));
 }
 
 /** Offers to propose those of `addresses` that are neither payees nor proposed, if the signer accepts proposals. */

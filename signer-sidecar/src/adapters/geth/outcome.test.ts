@@ -30,6 +30,16 @@ test('retries a private transaction after no response, and treats an unknown err
   expect(kind('404 status: unknown payload')).toBe('refused');
 });
 
+test("keeps a private contract's revert reason out of the message that is stored and logged", () => {
+  const error = { code: 3, message: 'execution reverted: 4711 is above the limit' };
+  expect(privateOutcomeOf({ error })).toEqual({
+    kind: 'refused',
+    message: 'execution reverted',
+    forSender: error.message,
+  });
+  expect(privateOutcomeOf({ error, unsure: true })).toEqual({ kind: 'later', message: 'execution reverted' });
+});
+
 test('treats a refusal as retryable if an earlier node did not respond', () => {
   const error = { code: -32000, message: 'Gas price not 0' };
   expect(outcomeOf({ error, unsure: true }).kind).toBe('later');

@@ -14,11 +14,13 @@ export type Outcome =
   | { kind: 'taken'; message: string }
   /** A temporary failure, such as a full pool. The transaction is sent again later. */
   | { kind: 'later'; message: string }
-  /** The node will never accept this transaction. */
-  | { kind: 'refused'; message: string };
+  /** The node will never accept this transaction. `forSender` has a private revert reason: neither store nor log it. */
+  | { kind: 'refused'; message: string; forSender?: string };
 
 /** GoQuorum's refusal of a `privacyFlag` other than 0. */
 export const ENHANCEMENTS_DISABLED = /^PrivacyEnhancements are disabled/;
+
+const REVERTED = 'execution reverted';
 
 const patterns: [RegExp, Outcome['kind']][] = [
   // GoQuorum simulates a transaction with a privacyFlag. The contract's revert reason can match any pattern below.
@@ -48,7 +50,9 @@ export function outcomeOf(response: UpstreamResponse): Outcome {
  * transaction enters the pool.
  */
 export function privateOutcomeOf(response: UpstreamResponse): Outcome {
-  return outcome(response, 'refused');
+  const found = outcome(response, 'refused');
+  if (found.kind === 'accepted' || !found.message.startsWith(`${REVERTED}:`)) return found;
+  return { ...found, message: REVERTED, ...(found.kind === 'refused' && { forSender: found.message }) };
 }
 
 function outcome(response: UpstreamResponse, otherwise: 'later' | 'refused'): Outcome {

@@ -44,6 +44,7 @@ import { sql as approvalKinds } from './migrations/0044-approval-kinds.ts';
 import { step as backfill, sql as backfills } from './migrations/0045-backfills.ts';
 import { sql as privateContracts } from './migrations/0046-private-contracts.ts';
 import { sql as acceptedDoubts } from './migrations/0047-accepted-doubts.ts';
+import { sql as privateTerms } from './migrations/0048-private-terms.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -104,6 +105,7 @@ const migrations: Migration[] = [
   { version: 45, name: 'backfills', sql: backfills, step: backfill },
   { version: 46, name: 'private-contracts', sql: privateContracts },
   { version: 47, name: 'accepted-doubts', sql: acceptedDoubts },
+  { version: 48, name: 'private-terms', sql: privateTerms },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

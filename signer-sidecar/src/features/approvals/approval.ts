@@ -4,6 +4,7 @@ import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor, FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import type { ListedCall } from '../payments/call-view.ts';
+import type { Counts } from '../payments/file.ts';
 import type { Call, CallRequest, Signable, Transfer } from '../payments/transfer.ts';
 
 export const APPROVAL_STATES = ['pending', 'signed', 'rejected', 'withdrawn', 'expired'] as const;
@@ -35,6 +36,19 @@ export interface CallTerms<Data = Call> extends Pick<CallRequest, 'amount' | 'pr
   readonly call: Data;
 }
 
+/** A private request that has ended, and whose terms `spec.audit` does not record. It is never pending. */
+export interface ErasedTerms {
+  readonly kind: 'erased';
+  /** `reference` is that of a signed transfer's payment. */
+  readonly remains: Pick<Transfer, 'token' | 'operation' | 'reference' | 'sendReference'> & {
+    readonly kind: 'transfer' | 'file' | 'call';
+    /** Absent for a creation. */
+    readonly contract: string | undefined;
+    /** Empty except for a file. */
+    readonly totals: Counts;
+  };
+}
+
 interface Parties {
   readonly id: string;
   /** The paying account. */
@@ -50,6 +64,8 @@ export type NewApproval = Parties & (TransferTerms | FileTerms | CallTerms);
 /** Fields that all kinds of stored request share. */
 export interface StoredRequest extends Parties {
   readonly state: ApprovalState;
+  /** False for a private request whose terms are stored only until it ends, and are copied nowhere. */
+  readonly keepsTerms: boolean;
   /** False if the requester has been disabled or deleted. */
   readonly requesterEnabled: boolean;
   /** RFC 3339, like the other times. */
@@ -72,10 +88,11 @@ export interface StoredRequest extends Parties {
 export type TransferApproval = StoredRequest & TransferTerms;
 export type FileApproval = StoredRequest & FileTerms;
 export type CallApproval = StoredRequest & CallTerms;
-export type Approval = TransferApproval | FileApproval | CallApproval;
+export type ErasedApproval = StoredRequest & ErasedTerms;
+export type Approval = TransferApproval | FileApproval | CallApproval | ErasedApproval;
 
 /** A row of a list. It can be shown, but a call in it cannot be signed. */
-export type ListedApproval = TransferApproval | FileApproval | (StoredRequest & CallTerms<ListedCall>);
+export type ListedApproval = Exclude<Approval, CallApproval> | (StoredRequest & CallTerms<ListedCall>);
 export type AnyApproval = Approval | ListedApproval;
 
 /** The kind of request that asks for a transfer or a call. */
@@ -90,4 +107,8 @@ export function termsOfRequest(request: Signable): TransferTerms | CallTerms {
 
 /** Returns undefined for the native coin, which is also all that a call can send. */
 export const tokenOf = (approval: AnyApproval): string | undefined =>
-  approval.kind === 'call' ? undefined : approval.token;
+  approval.kind === 'call' ? undefined : (approval.kind === 'erased' ? approval.remains : approval).token;
+
+/** Returns the latest state of a request, with the terms that were read before they were erased. */
+export const withKnownTerms = <Kind extends Approval>(known: Kind, latest: Approval): Kind =>
+  (latest.kind === 'erased' ? { ...known, ...latest, kind: known.kind } : latest) as Kind;

@@ -8,7 +8,14 @@ import { acceptanceRules, reasonsOf, refuseUnaccepted, unaccepted } from '../pay
 import type { Sent } from '../payments/response.ts';
 import type { Signable } from '../payments/transfer.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
-import type { Approval, CallApproval, Requirement, StoredRequest, TransferApproval } from './approval.ts';
+import {
+  type Approval,
+  type CallApproval,
+  type Requirement,
+  type StoredRequest,
+  type TransferApproval,
+  withKnownTerms,
+} from './approval.ts';
 import type { ApprovalContext } from './context.ts';
 import { recordRejection } from './objections.ts';
 import { nextStepOf } from './progress.ts';
@@ -80,7 +87,7 @@ export async function vote<Kind extends Approval>(
     // A vote with a session that was just revoked would outlast the revocation.
     for (const recheck of rechecks) await recheck(queries);
     const locked = await lockApproval(queries, id);
-    if (locked.state !== 'pending') return locked as Kind;
+    if (locked.state !== 'pending') return withKnownTerms<Kind>(found, locked);
     await setRequirement(queries, id, required);
     const accepted = reasonsOf(unaccepted(doubts, locked.accepted));
     await addAccepted(queries, id, accepted);

@@ -1,11 +1,11 @@
 /** Finds out what a file's approval request has paid. Views, events and the alert all get it here. */
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
-import type { FileOutcome, RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
+import type { FileOutcome, FileTotal, RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { OutcomeContext, ViewContext } from '../payments/context.ts';
-import { countOf, totalsOf, totalViews } from '../payments/file.ts';
+import { type Counts, countOf, totalsOf, totalViews, UNRECORDED } from '../payments/file.ts';
 import { transactionsByIds } from '../payments/history-rows.ts';
 import { outcomesOf } from '../payments/outcomes.ts';
-import type { FileApproval } from './approval.ts';
+import type { ErasedApproval, FileApproval } from './approval.ts';
 import { inReadingTurn, paymentsOfRequest, type RowPayment } from './file-rows.ts';
 
 export type FileOutcomeContext = OutcomeContext & Pick<ViewContext, 'units'>;
@@ -28,27 +28,39 @@ const kept = new BoundedMap<string, { outcome: FileOutcome; until: number }>(1_0
 /** @returns no outcome until paying begins */
 export async function readFileOutcome(
   context: FileOutcomeContext,
-  approval: FileApproval,
+  approval: FileApproval | ErasedApproval,
 ): Promise<{ outcome?: FileOutcome; signed: SignedRow[] }> {
-  const { id, state, file, isPaying } = approval;
+  const { id, state, isPaying } = approval;
+  const file = approval.kind === 'erased' ? approval.remains : approval.file;
   const signed = await signedRows(context, id);
   if (signed.length === 0 && !isPaying) return { signed };
   const { paid = [], sent = [], unknown = [] } = Object.groupBy(signed, (row) => row.state);
   const unpaid = countOf(file.totals) - paid.length - sent.length - unknown.length;
   const outcome = {
     progress: fileProgress({ paid: paid.length, sent: sent.length, unknown: unknown.length, unpaid }, isPaying),
-    paid: await totalViews(context, totalsOf(paid)),
-    unconfirmed: await totalViews(context, totalsOf([...sent, ...unknown])),
+    paid: await totalViews(context, countsOf(paid)),
+    unconfirmed: await totalViews(context, countsOf([...sent, ...unknown])),
   };
   if (state === 'pending' || outcome.unconfirmed.length > 0) kept.delete(id);
   else kept.set(id, { outcome, until: performance.now() + KEPT_MS });
   return { outcome, signed };
 }
 
+function countsOf(rows: readonly SignedRow[]): Counts {
+  if (rows.every((row): row is SignedRow & { amount: bigint } => row.amount !== undefined)) return totalsOf(rows);
+  return [...Map.groupBy(rows, ({ token }) => token)].map(([token, own]) => ({ token, count: own.length }));
+}
+
+export const withoutAmounts = (totals: Counts): FileTotal[] =>
+  totals.map(({ token, count }) => ({ token, count, amountText: UNRECORDED }));
+
+export const outcomeWithoutAmounts = (outcome: FileOutcome | undefined): FileOutcome | undefined =>
+  outcome && { ...outcome, paid: withoutAmounts(outcome.paid), unconfirmed: withoutAmounts(outcome.unconfirmed) };
+
 /** Like `readFileOutcome`, without the rows. */
 export async function fileOutcomeOf(
   context: FileOutcomeContext,
-  approval: FileApproval,
+  approval: FileApproval | ErasedApproval,
 ): Promise<FileOutcome | undefined> {
   const known = kept.get(approval.id);
   if (known !== undefined && performance.now() < known.until) return known.outcome;

@@ -3,7 +3,7 @@ import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { throwDatabaseError } from '../../base/errors.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import type { FileRow, Totals } from '../payments/file.ts';
+import type { Counts, FileRow } from '../payments/file.ts';
 import type { Transfer } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
 import type { FileTerms, NewApproval } from './approval.ts';
@@ -48,11 +48,15 @@ export async function insertFile(
 
 export type StoredRow = FileRow & { readonly signed: boolean };
 
-/** @param shared the request's transfer, for the terms that all rows have in common */
+/**
+ * Returns no rows once the request is erased.
+ * @param shared the request's transfer, for the terms that all rows have in common
+ */
 export async function rowsOfRequest(queries: Queries, id: string, shared: Transfer): Promise<StoredRow[]> {
   const { account, sendReference, privacy } = shared;
   const rows = await queries.query<Omit<StoredRow, 'amount'> & { amount: string }>(
-    'SELECT line, token, recipient, amount::text, reference, signed FROM approval_rows WHERE approval_id = $1 ORDER BY line',
+    `SELECT line, token, recipient, amount::text, reference, signed FROM approval_rows
+     WHERE approval_id = $1 AND amount IS NOT NULL ORDER BY line`,
     [id],
   );
   return rows.map(({ line, token, recipient, amount, reference, signed }) => ({
@@ -66,6 +70,10 @@ export async function rowsOfRequest(queries: Queries, id: string, shared: Transf
     privacy,
     signed,
   }));
+}
+
+export async function erasedRows(queries: Queries, id: string): Promise<Pick<FileRow, 'line' | 'token'>[]> {
+  return queries.query('SELECT line, token FROM approval_rows WHERE approval_id = $1 ORDER BY line', [id]);
 }
 
 let lastRead: Promise<unknown> = Promise.resolve();
@@ -87,20 +95,22 @@ export function withRows<T>(
   return inReadingTurn(() => rowsOfRequest(queries, id, shared).then(use));
 }
 
-export async function unsignedTotals(queries: Queries, id: string): Promise<Totals> {
-  const totals = await queries.query<Totals[number]>(
+export async function unsignedTotals(queries: Queries, id: string): Promise<Counts> {
+  const totals = await queries.query<Counts[number]>(
     `SELECT token, count(*)::int AS count, sum(amount)::text AS amount FROM approval_rows
      WHERE approval_id = $1 AND NOT signed GROUP BY token ORDER BY min(line)`,
     [id],
   );
-  return totals.map((total) => ({ ...total, token: total.token ?? undefined }));
+  return totals.map((total) => ({ ...total, token: total.token ?? undefined, amount: total.amount ?? undefined }));
 }
 
 export function unsignedRecipients(queries: Queries, id: string): Promise<{ recipient: string }[]> {
   return queries.query('SELECT DISTINCT recipient FROM approval_rows WHERE approval_id = $1 AND NOT signed', [id]);
 }
 
-export interface RowPayment extends Pick<FileRow, 'line' | 'token' | 'amount' | 'reference'> {
+export interface RowPayment extends Pick<FileRow, 'line' | 'token' | 'reference'> {
+  /** Absent once the request is erased. */
+  readonly amount: bigint | undefined;
   readonly transactionId: string;
   /** `paid`: the event feed has found the proof on the chain. `mined`: the chain must be asked. */
   readonly state: 'paid' | 'mined' | 'sent' | 'unpaid';
@@ -108,7 +118,7 @@ export interface RowPayment extends Pick<FileRow, 'line' | 'token' | 'amount' | 
 
 /** Returns the transaction of each signed row. A row has several only if a node refused the earlier ones. */
 export async function paymentsOfRequest(queries: Queries, id: string): Promise<RowPayment[]> {
-  const rows = await withoutJit<Omit<RowPayment, 'amount'> & { amount: string }>(
+  const rows = await withoutJit<Omit<RowPayment, 'amount'> & { amount: string | null }>(
     queries,
     `SELECT line, r.token, r.amount::text, r.reference, found.* FROM approval_rows r, LATERAL (
        SELECT t.id AS "transactionId", CASE WHEN t.status <> 'mined' THEN CASE WHEN ${mayBeMined()} THEN 'sent' ELSE 'unpaid' END
@@ -119,7 +129,11 @@ export async function paymentsOfRequest(queries: Queries, id: string): Promise<R
      WHERE r.approval_id = $1 AND r.signed ORDER BY line`,
     [id],
   );
-  return rows.map((row) => ({ ...row, token: row.token ?? undefined, amount: BigInt(row.amount) }));
+  return rows.map((row) => ({
+    ...row,
+    token: row.token ?? undefined,
+    amount: row.amount === null ? undefined : BigInt(row.amount),
+  }));
 }
 
 export interface HeldRow {

@@ -1,5 +1,6 @@
 /** Shows the approvers of a pending request the earlier rejections of its content, and the approvals that no longer count. */
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import { fingerprint } from '../../adapters/store/migrations/0048-private-terms.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Warning } from '../payments/warnings.ts';
 import { namedText, reasonText, timeText } from '../users/people.ts';
@@ -37,16 +38,18 @@ export async function recordRejection(queries: Queries, { id, kind }: AnyApprova
 /**
  * A rejection stays with its references. It stays with its recipients until a later request for them is approved and paid.
  * Returns each user's latest rejections, so that one user cannot displace another's.
+ * An erased request's rejection has only the fingerprints of its references and recipients.
  */
 function rejectionsOf(queries: Queries, { id, kind }: AnyApproval): Promise<Rejection[]> {
-  const sql = `WITH own AS (${contentOf(kind === 'file')}), matches AS (
+  const sql = `WITH content AS (${contentOf(kind === 'file')}), own AS (SELECT *, recipient AS address FROM content
+       UNION ALL SELECT ${fingerprint('recipient')}, ${fingerprint('key')} COLLATE "C", line, recipient FROM content), matches AS (
        SELECT r.approval_id, r.rejected_at, own.line FROM own JOIN rejected_payments r USING (key)
        UNION ALL SELECT approval_id, rejected_at, line FROM (
-         SELECT DISTINCT r.approval_id, r.rejected_at, recipient, mine.line
-         FROM (SELECT recipient, min(line) AS line FROM own GROUP BY recipient) AS mine JOIN rejected_payments r USING (recipient)
+         SELECT DISTINCT r.approval_id, r.rejected_at, address, mine.line
+         FROM (SELECT recipient, address, min(line) AS line FROM own GROUP BY recipient, address) AS mine JOIN rejected_payments r USING (recipient)
          WHERE rejected_at > now() - interval '${RECIPIENT_DAYS} days') AS r
        WHERE NOT EXISTS (SELECT 1 FROM payments p JOIN approval_requests later ON later.id = p.approval_id
-         WHERE p.recipient = r.recipient AND later.created_at > r.rejected_at OFFSET 0))
+         WHERE p.recipient = r.address AND later.created_at > r.rejected_at OFFSET 0))
      SELECT * FROM (
        SELECT id, closed_by_issuer AS issuer, closed_by_subject AS subject, reason, created_at AS at, line,
          row_number() OVER (PARTITION BY closed_by_issuer, closed_by_subject ORDER BY rejected_at DESC) AS n

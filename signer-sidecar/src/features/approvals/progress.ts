@@ -44,7 +44,7 @@ export async function knownObstacleOf(
 /** Returns the error that signing would get now, if the request had its approvals. */
 export async function obstacleOf(context: ApprovalContext, approval: Current<Approval>): Promise<RpcError | undefined> {
   const known = await knownObstacleOf(context, approval);
-  if (known !== undefined || !isWaiting(approval)) return known;
+  if (known !== undefined || !isWaiting(approval) || approval.kind === 'erased') return known;
   return errorOf(() =>
     approval.kind === 'file' ? checkFileFunds(context, approval) : simulateSigning(context, approval),
   );

@@ -10,7 +10,7 @@ import { storedWarnings } from './warning-rows.ts';
 
 /** Leaves out the stored doubt `repeated_request`, which the requester has always accepted. */
 export async function doubtsOfRequest(context: ApprovalContext, approval: Approval): Promise<Doubt[]> {
-  if (approval.state !== 'pending') return [];
+  if (approval.state !== 'pending' || approval.kind === 'erased') return [];
   const { store, payments } = context;
   if (approval.kind !== 'file') return payments.doubtsOf([signableOf(context, approval)]);
   const warnings = await storedWarnings(store, approval.id).catch(throwDatabaseError);

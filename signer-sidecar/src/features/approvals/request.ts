@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
-import type { ApprovalAction, AuditEntry, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { ApprovalAction, AuditEntry, Purpose, Verdict } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Caller } from '../../base/caller.ts';
 import { type ApprovalRule, idempotencyConflict, tooManyApprovals } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
@@ -16,6 +16,7 @@ import {
   type Approval,
   type ApprovalOf,
   type CallTerms,
+  type ErasedApproval,
   type NewApproval,
   type Participant,
   type TransferTerms,
@@ -75,7 +76,7 @@ export function requestApproval<Request extends Signable>(
         required,
         accepted: reasonsOf(doubts),
       };
-      await insertApproval(queries, context.organization, { ...approval, idempotencyKey, expiresAfterMinutes });
+      await insertApproval(queries, context, { ...approval, idempotencyKey, expiresAfterMinutes });
       if (transfer.call) await insertCall(queries, approval.id, transfer.call, rejectionKey(context, transfer));
       // Approvers find the other doubts again.
       await insertWarnings(
@@ -101,7 +102,12 @@ export function isSameRequest(
   request: Signable,
 ): boolean {
   const isSameAccount = accounts.lineage(request.account).some(({ address }) => address === approval.address);
-  return isSameAccount && approval.kind !== 'file' && textOf(approval) === textOf(termsOfRequest(request));
+  return (
+    isSameAccount &&
+    approval.kind !== 'file' &&
+    approval.kind !== 'erased' &&
+    textOf(approval) === textOf(termsOfRequest(request))
+  );
 }
 
 /** Returns the approval request of a repeated transfer or call. Throws RpcError if their key is all that they share. */
@@ -123,20 +129,38 @@ function textOf(terms: TransferTerms | CallTerms): string {
 
 const ROUTES = { transfer: 'transfers', file: 'payment-files', call: 'calls' };
 
+/** Returns what the audit log says of a private request by default. */
+function outlineOf(
+  approval: NewApproval | ErasedApproval,
+): Pick<ErasedApproval['remains'], 'kind'> & Partial<ErasedApproval['remains']> {
+  if (approval.kind === 'erased') return approval.remains;
+  return approval.kind === 'call' ? { kind: 'call', contract: approval.call.to } : approval;
+}
+
 export function approvalEntry(
   { units, authorization }: ApprovalContext,
   action: ApprovalAction,
-  approval: NewApproval,
+  approval: NewApproval | ErasedApproval,
   account: Account,
   { identity }: Caller,
   verdict: Verdict,
   reason?: string,
 ): AuditEntry {
-  const { id, amount, privacy } = approval;
-  const method = action === 'request' ? `POST /v1/${ROUTES[approval.kind]}` : `POST /v1/approvals/{id}/${action}`;
+  const { id } = approval;
+  const outline = outlineOf(approval);
+  const method = action === 'request' ? `POST /v1/${ROUTES[outline.kind]}` : `POST /v1/approvals/{id}/${action}`;
   const origin = { who: identity, method, verdict };
   const { issuer, subject } = approval.requester;
   const decision = { action, requester: { issuer, subject }, reason };
+  if (approval.kind === 'erased' || (approval.privacy && !authorization.recordsPrivate(approval.kind))) {
+    const { kind, token, operation, contract } = outline;
+    const purpose: Purpose =
+      kind === 'call'
+        ? { kind: 'call-approval', ...decision, to: contract, value: '0', call: { approvalId: id } }
+        : { kind: 'approval', ...decision, payment: { token, operation, approvalId: id } };
+    return auditEntry(origin, account, NO_DIGEST, purpose);
+  }
+  const { amount, privacy } = approval;
   if (approval.kind === 'call') {
     const recorded = authorization.recordedCall(transferIntent({ account, call: approval.call, amount, privacy }));
     const terms = { to: approval.call.to, value: String(amount), call: { ...recorded, approvalId: id }, ...privacy };

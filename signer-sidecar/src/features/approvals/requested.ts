@@ -35,11 +35,16 @@ export function requestedCall(context: ApprovalContext, approval: CallApproval):
 }
 
 export function requestedAccount(context: ApprovalContext, approval: AnyApproval): Account {
-  return approval.kind === 'call' ? storedAccount(context, approval) : requestedTransfer(context, approval).account;
+  if (approval.kind === 'call' || approval.kind === 'erased') return storedAccount(context, approval);
+  return requestedTransfer(context, approval).account;
 }
 
 /** Returns what the policies examine. The start of a listed call is enough for every rule. */
 export function requestedIntent(context: ApprovalContext, approval: AnyApproval): TransactionIntent {
+  if (approval.kind === 'erased') {
+    const to = approval.remains.token ?? approval.remains.contract;
+    return { kind: 'transaction', method: 'eth_sendTransaction', to, value: 0n, data: '0x', private: true };
+  }
   if (approval.kind !== 'call') return transferIntent(requestedTransfer(context, approval));
   const { call, amount, privacy } = approval;
   const data = 'data' in call ? call.data : call.dataStart;

@@ -9,10 +9,11 @@ import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { mayLearnState, mayNotListAll, readsAllPayments, restrictedSchema, wantsAll } from '../payments/access.ts';
 import { callHash } from '../payments/call-view.ts';
 import { waitSeconds } from '../payments/payment-fields.ts';
-import { APPROVAL_STATES, type FileApproval } from './approval.ts';
-import { approve, close } from './approvals.ts';
+import { APPROVAL_STATES, type ErasedApproval, type FileApproval } from './approval.ts';
+import { approve, close, vote } from './approvals.ts';
 import { callResponder, callResponses } from './call-views.ts';
 import type { ApprovalContext } from './context.ts';
+import { erasedPayment, erasedResult } from './erased.ts';
 import { participantOf } from './request.ts';
 import { APPROVAL_KINDS, approvalById } from './rows.ts';
 import { type Current, findApproval, mayView, visibleApprovals, waitsFor } from './state.ts';
@@ -60,7 +61,7 @@ function idOf(request: RestRequest): string {
 }
 
 export type ApproveFile = (
-  found: Current<FileApproval>,
+  found: Current<FileApproval | ErasedApproval>,
   request: RestRequest<{ wait: number }>,
 ) => Promise<RestResponse>;
 
@@ -153,7 +154,9 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         if (readsAllPayments(caller) || mayView(approval, participantOf(caller))) {
           return { status: 200, body: await approvalView(context, approval) };
         }
-        if (!mayLearnState(context, caller, approval)) throw noSuchApproval();
+        // An erased request may have had a reference.
+        const held = approval.kind === 'erased' ? { ...approval, reference: '' } : approval;
+        if (!mayLearnState(context, caller, held)) throw noSuchApproval();
         const { id, state, transaction } = approval;
         return { status: 200, body: { id, state, transactionId: transaction?.id, restricted: true } };
       },
@@ -172,11 +175,16 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
       responses: {
         200: {
           ...transferResponses[200],
-          body: z.union([transferResponses[200].body, paymentFile, callResponses[200].body]),
+          body: z.union([transferResponses[200].body, paymentFile, callResponses[200].body, erasedPayment]),
         },
         202: {
           ...transferResponses[202],
-          body: z.union([...transferResponses[202].body.options, paymentFile, ...callResponses[202].body.options]),
+          body: z.union([
+            ...transferResponses[202].body.options,
+            paymentFile,
+            ...callResponses[202].body.options,
+            erasedPayment,
+          ]),
         },
         207: { description: 'A payment file is incomplete.', body: paymentFile },
       },
@@ -185,6 +193,11 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         const { body } = request;
         const caller = { ...request.caller, accept: body.accept };
         if (found.kind === 'file') return approveFile(found, { ...request, caller });
+        if (found.kind === 'erased') {
+          if (found.remains.kind === 'file') return approveFile(found, request);
+          await vote(context, found, caller);
+          return erasedResult(context, found, { wait: body.wait, stopWaiting: caller.stopWaiting });
+        }
         if (found.kind === 'transfer')
           return transferResult(context, await approve(context, found, caller, body.wait, paymentResponder(context)));
         // A client that knows no calls would show this one as a payment of nothing.

@@ -8,29 +8,32 @@ import { readPrivateSend } from '../../base/private-args.ts';
 import type { ListedCall } from '../payments/call-view.ts';
 import type { Call } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
-import type {
-  Approval,
-  ApprovalState,
-  CallTerms,
-  FileTerms,
-  ListedApproval,
-  NewApproval,
-  Participant,
-  Requirement,
-  StoredRequest,
-  TransferTerms,
+import {
+  type Approval,
+  type ApprovalState,
+  type CallTerms,
+  type ErasedTerms,
+  type FileTerms,
+  type ListedApproval,
+  type NewApproval,
+  type Participant,
+  type Requirement,
+  type StoredRequest,
+  type TransferTerms,
+  withKnownTerms,
 } from './approval.ts';
+import type { ApprovalContext } from './context.ts';
 
 export const APPROVAL_KINDS = ['payment', 'call', 'any'] as const;
 
 /** A file's approval covers one signature per row, whatever becomes of its transaction. */
-const SIGNED = `FROM (SELECT transaction_id, approval_id, approvers, unit FROM payments
-    UNION ALL SELECT transaction_id, approval_id, approvers, NULL::jsonb FROM approved_calls) AS p JOIN transactions t ON t.id = p.transaction_id
+const SIGNED = `FROM (SELECT transaction_id, approval_id, approvers, unit, reference FROM payments
+    UNION ALL SELECT transaction_id, approval_id, approvers, NULL::jsonb, NULL FROM approved_calls) AS p JOIN transactions t ON t.id = p.transaction_id
   WHERE p.approval_id = a.id AND (a.kind = 'file' OR ${mayBeMined()}) AND NOT has_unsigned_rows(a.id) OFFSET 0`;
 
-/** SQL for approval request `a`. */
+/** SQL for approval request `a`. If the block of an erased request is lost, the request counts as expired. */
 export const IS_SIGNED: string = `EXISTS (SELECT 1 ${SIGNED})`;
-export const IS_PENDING: string = `(a.closed IS NULL AND a.expires_at > clock_timestamp() AND NOT ${IS_SIGNED})`;
+export const IS_PENDING: string = `(a.closed IS NULL AND a.expires_at > clock_timestamp() AND a.terms <> 'erased' AND NOT ${IS_SIGNED})`;
 
 const isEnabled = (userId: string): string =>
   `(${userId} IS NULL OR EXISTS (SELECT 1 FROM users u WHERE u.id = ${userId} AND u.state <> 'disabled'))`;
@@ -50,18 +53,18 @@ const LISTED_CALL = `'dataStart', left(data, ${LISTED_DATA}), 'dataBytes', octet
 
 const selectWith = (call: string): string => `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.nonce, signed.private_args AS private_send,
-    coalesce(signed.address, a.address) AS payer, signed.unit, ${isEnabled('a.user_id')} AS enabled,
+    coalesce(signed.address, a.address) AS payer, signed.unit, signed.reference AS paid_reference, ${isEnabled('a.user_id')} AS enabled,
     (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
     CASE WHEN a.kind = 'call' THEN (SELECT json_strip_nulls(json_build_object('to', contract, 'creation', creation, ${call}))
       FROM approval_calls WHERE approval_id = a.id) END AS call,
     (SELECT paying_until > clock_timestamp() FROM approval_runs WHERE approval_id = a.id) AS paying,
     (SELECT problem FROM approval_runs WHERE approval_id = a.id) AS run_problem,
     CASE WHEN signed.id IS NOT NULL THEN 'signed' WHEN a.closed IS NOT NULL THEN a.closed
-      WHEN a.expires_at <= clock_timestamp() THEN 'expired' ELSE 'pending' END AS state,
+      WHEN a.expires_at <= clock_timestamp() OR a.terms = 'erased' THEN 'expired' ELSE 'pending' END AS state,
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
        'at', v.created_at, 'valid', ${IS_VALID_VOTE}) ORDER BY v.created_at), '[]')
      FROM approval_votes v WHERE v.approval_id = a.id) AS votes
-  FROM approval_requests a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
+  FROM approval_requests a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit, p.reference ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
 
 interface Row<Data> {
   id: string;
@@ -70,8 +73,10 @@ interface Row<Data> {
   kind: 'transfer' | 'mint' | 'file' | 'call';
   token: string | null;
   recipient: string | null;
+  terms: 'kept' | 'temporary' | 'erased';
   amount_text: string;
   reference: string | null;
+  paid_reference: string | null;
   send_reference: boolean;
   file: FileSummary | null;
   call: Data | null;
@@ -104,7 +109,22 @@ async function select(queries: Queries, rest: string, parameters: unknown[], nam
   return (await queries.query<Row<Call>>(`${selectWith(WHOLE_CALL)} ${rest}`, parameters, name)).map(approvalOf);
 }
 
-function termsOf<Data>(row: Row<Data>): TransferTerms | FileTerms | CallTerms<Data> {
+function remainsOf({ kind, token, call, file, ...row }: Row<Pick<Call, 'to'>>): ErasedTerms['remains'] {
+  return {
+    kind: kind === 'mint' ? 'transfer' : kind,
+    token: token ?? undefined,
+    operation: kind === 'mint' ? kind : undefined,
+    reference: (kind !== 'file' && row.paid_reference) || undefined,
+    sendReference: row.send_reference || undefined,
+    contract: call?.to,
+    totals: file?.totals ?? [],
+  };
+}
+
+type Terms<Data> = TransferTerms | FileTerms | CallTerms<Data> | ErasedTerms;
+
+function termsOf<Data extends Pick<Call, 'to'>>(row: Row<Data>): Terms<Data> {
+  if (row.terms === 'erased') return { kind: 'erased', remains: remainsOf(row) };
   const amount = BigInt(row.amount_text);
   const privacy = row.private_args === null ? undefined : (JSON.parse(row.private_args) as PrivateArgs);
   if (row.kind === 'call') return { kind: 'call', call: row.call!, amount, privacy };
@@ -114,7 +134,7 @@ function termsOf<Data>(row: Row<Data>): TransferTerms | FileTerms | CallTerms<Da
   return { kind: 'transfer', operation, recipient: row.recipient!, reference: row.reference ?? undefined, ...funds };
 }
 
-function approvalOf<Data>(row: Row<Data>): StoredRequest & (TransferTerms | FileTerms | CallTerms<Data>) {
+function approvalOf<Data extends Pick<Call, 'to'>>(row: Row<Data>): StoredRequest & Terms<Data> {
   const { id, payer: address, issuer, subject, roles, state, transaction_id: transactionId, hash } = row;
   return {
     id,
@@ -124,6 +144,7 @@ function approvalOf<Data>(row: Row<Data>): StoredRequest & (TransferTerms | File
     required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
     accepted: row.accepted_doubts,
     state,
+    keepsTerms: row.terms === 'kept',
     isPaying: state === 'pending' && row.paying === true,
     runProblem: row.run_problem ?? undefined,
     requesterEnabled: row.enabled,
@@ -146,8 +167,8 @@ export async function approvalById(queries: Queries, id: string): Promise<Approv
 }
 
 /** Reads a request again. Its kind never changes. */
-export async function reread<Kind extends Approval>(queries: Queries, { id }: Kind): Promise<Kind> {
-  return (await approvalById(queries, id)) as Kind;
+export async function reread<Kind extends Approval>(queries: Queries, known: Kind): Promise<Kind> {
+  return withKnownTerms(known, (await approvalById(queries, known.id))!);
 }
 
 /** Locks the request until the transaction ends. The second statement sees what the previous lock holder committed. */
@@ -211,7 +232,7 @@ export async function countPending(
 
 export async function insertApproval(
   queries: Queries,
-  organization: string,
+  { organization, authorization }: Pick<ApprovalContext, 'organization' | 'authorization'>,
   approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
 ): Promise<void> {
   const { id, address, amount, privacy, requester, required } = approval;
@@ -219,9 +240,9 @@ export async function insertApproval(
   const transfer = approval.kind === 'transfer' ? approval : undefined;
   await queries.query(
     `INSERT INTO approval_requests (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
-       idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind, accepted_doubts)
+       idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind, accepted_doubts, terms)
      VALUES (${USER_ID}, $2, $3, $4, $5, $6, $7, $8, $9::text::numeric, $10, $11, $12, $13, $14, $15,
-       now() + make_interval(mins => $16), $17, $18, $19)`,
+       now() + make_interval(mins => $16), $17, $18, $19, $20)`,
     [
       ...[organization, requester.issuer, requester.subject, requester.roles],
       ...[
@@ -236,6 +257,7 @@ export async function insertApproval(
       ...[approval.idempotencyKey ?? null, required.policy, required.count, required.roles],
       ...[approval.expiresAfterMinutes, payment?.sendReference ?? false, transfer?.operation ?? approval.kind],
       approval.accepted,
+      privacy && !authorization.recordsPrivate(approval.kind) ? 'temporary' : 'kept',
     ],
   );
 }
@@ -285,6 +307,14 @@ export async function closeApproval(
 /** For a restored database, which does not know whether a request was signed or closed after the backup. */
 export async function expireApprovals(queries: Queries): Promise<void> {
   await queries.query(`UPDATE approval_requests a SET expires_at = now() WHERE ${IS_PENDING}`);
+}
+
+const ERASED_AT_ONCE = 20;
+
+/** Erases the terms of the private requests that have ended, and returns whether more may be left. */
+export async function erasePrivateTerms(queries: Queries): Promise<boolean> {
+  const [row] = await queries.query<{ count: number }>(`SELECT erase_private_terms(${ERASED_AT_ONCE}) AS count`);
+  return row!.count === ERASED_AT_ONCE;
 }
 
 export interface ApprovalCounts {

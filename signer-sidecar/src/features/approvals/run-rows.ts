@@ -22,7 +22,9 @@ export async function renewRun(queries: Queries, id: string, run: string): Promi
 }
 
 export async function endRun(queries: Queries, id: string, run: string, problem: string | undefined): Promise<void> {
-  const sql = 'UPDATE approval_runs SET paying_until = now(), problem = $3 WHERE approval_id = $1 AND run = $2';
+  // The problem can quote a row, and the request can be erased before its run has ended.
+  const sql = `UPDATE approval_runs SET paying_until = now(), problem = (
+    SELECT $3::text FROM approval_requests WHERE id = $1 AND terms <> 'erased' FOR SHARE) WHERE approval_id = $1 AND run = $2`;
   await queries.query(sql, [id, run, problem ?? null]);
 }
 

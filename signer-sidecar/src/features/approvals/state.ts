@@ -113,6 +113,8 @@ export async function underCurrentPolicies<Kind extends AnyApproval>(
 ): Promise<Current<Kind>> {
   const { requester, votes } = approval;
   const account = requestedAccount(context, approval);
+  // No rule can be chosen for an amount that is erased.
+  if (approval.kind === 'erased') return { ...approval, approverRoles: approval.required.roles };
   const intent = requestedIntent(context, approval);
   const declared = declaredRequirement(context, approval, account, intent);
   if (approval.state !== 'pending') return { ...approval, approverRoles: declared.roles };

@@ -9,7 +9,7 @@ import { payeesOf } from '../payees/names.ts';
 import { withAccepted } from '../payments/acceptance.ts';
 import { withCreatedAddress } from '../payments/call-response.ts';
 import { callSummary, reviewCall } from '../payments/call-view.ts';
-import { countOf, rowView, totalViews } from '../payments/file.ts';
+import { countOf, rowView, totalViews, UNRECORDED } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
 import { review, reviewFields, unitView } from '../payments/readable.ts';
@@ -28,12 +28,14 @@ import {
   APPROVAL_STATES,
   type Approval,
   type CallApproval,
+  type ErasedApproval,
   type FileApproval,
   type ListedApproval,
   type TransferApproval,
   tokenOf,
 } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
+import { erasedCall, erasedField, erasedFile } from './erased.ts';
 import { fileOutcomeOf, readFileOutcome } from './file-outcome.ts';
 import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './file-rows.ts';
 import { objectionsTo } from './objections.ts';
@@ -52,17 +54,22 @@ export const approvalSchema = z
     state: z.enum(APPROVAL_STATES),
     account: z.string(),
     token: z.string().meta({ description: `The token's address, or "${NATIVE}" for the chain's coin.` }),
-    recipient: z
-      .string()
-      .meta({ description: 'Empty for a payment file. `token` and `amount` are then one of `file.totals`.' }),
+    recipient: z.string().optional().meta({
+      description:
+        'Empty for a payment file. `token` and `amount` are then one of `file.totals`. Absent only if `erased`.',
+    }),
     file: requestedFile.optional(),
     call: callView.optional().meta({
       description: 'Set for a contract call. `recipient` is then empty, and `amount` is the coin that it sends.',
     }),
-    amount: z.string().meta({ description: 'Amount in base units, as a decimal string.' }),
+    amount: z
+      .string()
+      .optional()
+      .meta({ description: 'Amount in base units, as a decimal string. Absent only if `erased`.' }),
     reference: z.string().optional(),
     sendReference: transferResponse.shape.sendReference,
     private: z.boolean(),
+    erased: erasedField,
     ...paymentFields,
     user: userSchema,
     requestedAt: z.iso.datetime(),
@@ -117,7 +124,7 @@ export const paymentResponder = (
 });
 
 export async function approvalView(context: ApprovalContext, approval: Current<Approval>): Promise<ApprovalView> {
-  return reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval)), fileDetails);
+  return reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval)), true);
 }
 
 function fileDetails(context: ApprovalContext, approval: FileApproval): Promise<Partial<RequestedFile>> {
@@ -143,8 +150,9 @@ async function reviewed(
   context: ApprovalContext,
   approval: AnyApproval,
   view: ApprovalView,
-  readFile: (context: ApprovalContext, approval: FileApproval) => Promise<Partial<RequestedFile> | undefined>,
+  hasRows: boolean,
 ): Promise<ApprovalView> {
+  if (approval.kind === 'erased') return erasedView(context, approval, view, hasRows);
   const objections = await objectionsTo(context, approval).catch(throwDatabaseError);
   if (approval.kind === 'call') {
     const { call } = approval;
@@ -163,7 +171,8 @@ async function reviewed(
   }
   const { id, token, unit } = approval;
   if (approval.kind === 'transfer') {
-    const { warnings, ...readable } = await review(context, { ...view, token, unit });
+    const transferTerms = { recipient: approval.recipient, amount: String(approval.amount) };
+    const { warnings, ...readable } = await review(context, { ...view, ...transferTerms, token, unit });
     return {
       ...view,
       ...readable,
@@ -172,7 +181,7 @@ async function reviewed(
   }
   const { file } = approval;
   const totals = await totalViews(context, file.totals);
-  const details = await readFile(context, approval);
+  const details: Partial<RequestedFile> | undefined = await (hasRows ? fileDetails : fileOutcomeOf)(context, approval);
   const count = countOf(totals);
   const signed = details?.signed ?? count - countOf(await unsignedTotals(context.store, id).catch(throwDatabaseError));
   return {
@@ -185,6 +194,19 @@ async function reviewed(
     nextStep: fileNextStep(approval, details?.progress, view.nextStep),
     file: { name: file.name, count, signed, totals, ...details },
   };
+}
+
+async function erasedView(
+  context: ApprovalContext,
+  approval: ErasedApproval,
+  view: ApprovalView,
+  hasRows: boolean,
+): Promise<ApprovalView> {
+  const { kind } = approval.remains;
+  const call = kind === 'call' ? erasedCall(approval) : undefined;
+  const file = kind === 'file' ? await erasedFile(context, approval, hasRows) : undefined;
+  const ofFile = file && { transactionId: undefined, nextStep: fileNextStep(approval, file.progress, undefined) };
+  return { ...view, amountText: call?.summary ?? UNRECORDED, warnings: [], call, file, ...ofFile };
 }
 
 /** A list omits a file's rows and their warnings, but must not make such a file look harmless. */
@@ -217,17 +239,18 @@ export async function approvalViews(
     if (obstacle !== undefined && obstacle.httpStatus >= 500) hasNode = false;
     views.push(viewOf(approval, obstacle));
   }
-  return Promise.all(views.map((view, at) => reviewed(context, approvals[at]!, view, fileOutcomeOf)));
+  return Promise.all(views.map((view, at) => reviewed(context, approvals[at]!, view, false)));
 }
 
-function viewOf(approval: AnyApproval, obstacle: RpcError | undefined): ApprovalView {
-  const { id, state, address, amount, privacy, requester, required } = approval;
+function termsView(approval: AnyApproval): Partial<ApprovalView> & Pick<ApprovalView, 'private'> {
+  if (approval.kind === 'erased') {
+    const { reference, sendReference, operation } = approval.remains;
+    const parties = approval.transaction?.privateSend?.args;
+    return { reference, sendReference, private: true, erased: true, ...parties, operation };
+  }
+  const { amount, privacy } = approval;
   const transfer = approval.kind === 'transfer' ? approval : undefined;
   return {
-    id,
-    state,
-    account: address,
-    token: tokenOf(approval) ?? NATIVE,
     recipient: transfer?.recipient ?? '',
     amount: amount.toString(),
     reference: transfer?.reference,
@@ -235,6 +258,17 @@ function viewOf(approval: AnyApproval, obstacle: RpcError | undefined): Approval
     private: privacy !== undefined,
     ...privacy,
     operation: transfer?.operation,
+  };
+}
+
+function viewOf(approval: AnyApproval, obstacle: RpcError | undefined): ApprovalView {
+  const { id, state, address, requester, required } = approval;
+  return {
+    id,
+    state,
+    account: address,
+    token: tokenOf(approval) ?? NATIVE,
+    ...termsView(approval),
     user: { issuer: requester.issuer, subject: requester.subject },
     requestedAt: approval.requestedAt,
     expiresAt: approval.expiresAt,

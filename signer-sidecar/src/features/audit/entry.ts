@@ -46,9 +46,16 @@ export function auditEntry(
     keyId: account.keyId,
     digest: `0x${Buffer.from(digest).toString('hex')}`,
     method: origin.method,
-    purpose,
+    purpose: withoutPrivateReference(purpose),
     verdict: origin.verdict,
   };
+}
+
+/** A payment without a recipient is private. Its record has the reference only to pay it once, which the log need not do. */
+function withoutPrivateReference(purpose: Purpose): Purpose {
+  const payment = 'payment' in purpose ? purpose.payment : undefined;
+  if (payment?.reference === undefined || payment.recipient !== undefined) return purpose;
+  return { ...purpose, payment: { ...payment, reference: undefined } } as Purpose;
 }
 
 /** The digest of an entry that involves no signature. */

@@ -2,8 +2,8 @@
 import type { SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import type { FileOutcome } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
-import type { FileApproval } from '../approvals/approval.ts';
-import { type FileOutcomeContext, readFileOutcome } from '../approvals/file-outcome.ts';
+import type { ErasedApproval, FileApproval } from '../approvals/approval.ts';
+import { type FileOutcomeContext, outcomeWithoutAmounts, readFileOutcome } from '../approvals/file-outcome.ts';
 import { inReadingTurn } from '../approvals/file-rows.ts';
 import { approvalById, lockApproval } from '../approvals/rows.ts';
 import { markChecked } from '../approvals/run-rows.ts';
@@ -88,7 +88,7 @@ export async function checkFiles(context: FileOutcomeContext): Promise<void> {
 /** @returns whether the file needs no further check */
 async function checkFile(context: FileOutcomeContext, id: string): Promise<boolean> {
   const { store } = context;
-  const approval = (await approvalById(store, id)) as FileApproval;
+  const approval = (await approvalById(store, id)) as FileApproval | ErasedApproval;
   if (approval.isPaying) return false;
   const { address, expiresAt } = approval;
   const { outcome, signed } = await inReadingTurn(() => readFileOutcome(context, approval));
@@ -104,7 +104,7 @@ async function checkFile(context: FileOutcomeContext, id: string): Promise<boole
   const type = progress && FILE_TYPES[progress];
   await store.transaction(async (queries) => {
     if (!(await markChecked(queries, id, occurrence, hasFailedRows)) || type === undefined) return;
-    const data = { ...outcome, reason: approval.runProblem };
+    const data = approval.keepsTerms ? { ...outcome, reason: approval.runProblem } : outcomeWithoutAmounts(outcome)!;
     await insertEvents(queries, [{ type, address, subject: id, occurrence, data }]);
   });
   return !isEarly && (!hasFailedRows || Date.parse(expiresAt) < Date.now());

@@ -6,7 +6,7 @@ import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
 import type { CallApproval, FileApproval } from '../approvals/approval.ts';
-import { type FileOutcomeContext, fileOutcomeOf } from '../approvals/file-outcome.ts';
+import { type FileOutcomeContext, fileOutcomeOf, withoutAmounts } from '../approvals/file-outcome.ts';
 import { approvalById } from '../approvals/rows.ts';
 import { withPayeeNames } from '../payees/names.ts';
 import { callSummary } from '../payments/call-view.ts';
@@ -56,14 +56,16 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
   for (const event of stored) {
     const { type, address, subject, occurrence, micros } = event;
     const known = terms.get(subject ?? event.data.changeId!);
-    const { unit, ...fields } = { account: head.names[address]!, address, ...known, ...event.data };
+    const { unit, isUnrecorded, ...all } = { account: head.names[address]!, address, ...known, ...event.data };
+    if (all.token && head.privateTokens.includes(all.token)) all.private = true;
+    if (all.totals && CLOSING.includes(type))
+      Object.assign(all, await fileOutcomeOf(context, (await approvalById(store, subject!)) as FileApproval));
+    const fields = isUnrecorded ? withoutTerms(all) : all;
     const data: Record<string, unknown> = fields;
     for (const name in data) data[name] ??= undefined;
     if (fields.amount) data.amountText = formatAmount(BigInt(fields.amount), unit ?? (await units.read(fields.token)));
     if (fields.totals) data.totals = await totalViews(context, fields.totals);
-    if (type.startsWith('call.')) Object.assign(data, await callFields(context, subject!));
-    if (fields.totals && CLOSING.includes(type))
-      Object.assign(data, await fileOutcomeOf(context, (await approvalById(store, subject!)) as FileApproval));
+    if (type.startsWith('call.') && !isUnrecorded) Object.assign(data, await callFields(context, subject!));
     const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, event.data]]));
     const timestamp = new Date(micros / 1_000).toISOString();
     events.push({
@@ -75,6 +77,20 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
     });
   }
   return { events, next: cursorOf(head.feed, last), more: last.position < head.newest };
+}
+
+/** Lists the fields that may stay, so that a new field is withheld too. A reason is free text, and can quote the terms. */
+function withoutTerms(data: SignerEvent['data']): SignerEvent['data'] {
+  const { account, address, token, contract, operation, approvalId, transactionId, fileRow, expiresAt } = data;
+  const { user, by, hash, block, outcome, progress } = data;
+  const [totals, paid, unconfirmed] = [data.totals, data.paid, data.unconfirmed].map(
+    (list) => list && withoutAmounts(list),
+  );
+  return {
+    ...{ account, address, token, contract, operation, approvalId, transactionId, fileRow, expiresAt },
+    ...{ user, by, hash, block, outcome, progress, totals, paid, unconfirmed },
+    private: true,
+  };
 }
 
 async function callFields(context: FeedContext, id: string): Promise<Terms> {

@@ -67,12 +67,15 @@ export interface FeedHead {
   readonly newest: number;
   /** By address. */
   readonly names: Record<string, string>;
+  /** The private tokens that have, or had, a statement. */
+  readonly privateTokens: readonly string[];
 }
 
 export async function readHead(queries: Queries): Promise<FeedHead> {
   const [head] = await queries.query<FeedHead>(
     `SELECT left(coalesce(feed, id), 8) AS feed, (SELECT coalesce(max(position), 0)::float8 FROM events) AS newest,
-       (SELECT json_object_agg(address, name) FROM accounts) AS names FROM database_identity`,
+       (SELECT json_object_agg(address, name) FROM accounts) AS names,
+       ARRAY(SELECT token FROM statement_scans WHERE tessera IS NOT NULL) AS "privateTokens" FROM database_identity`,
   );
   return head!;
 }
@@ -85,25 +88,32 @@ export function eventsFrom(queries: Queries, position: number, limit: number): P
   );
 }
 
-/** `unit` is the one that was recorded with a payment. Absent fields are null. */
-export type Terms = Partial<SignerEvent['data']> & { readonly unit?: Unit | null };
+/** Absent fields are null. */
+export type Terms = Partial<SignerEvent['data']> & {
+  /** The unit that was recorded with a payment. */
+  readonly unit?: Unit | null;
+  /** Set for a private payment or request whose terms `spec.audit` does not record. */
+  readonly isUnrecorded?: boolean;
+};
 
-/** Returns the terms of payments and approval requests by id. They never change, so events do not repeat them. */
+/** Returns the terms of payments and approval requests by id. Events do not repeat them, so erasing them needs no change of events. */
 export async function readTerms(queries: Queries, ids: readonly string[]): Promise<Map<string, Terms>> {
   if (ids.length === 0) return new Map();
   const rows = await queries.query<Terms & AuditActor & { expires: Date | null }>(
     `SELECT terms.* FROM unnest($1::uuid[]) AS wanted, LATERAL (
        SELECT transaction_id AS "transactionId", approval_id AS "approvalId", token, recipient, amount::text, reference,
          operation, unit, issuer, subject, NULL AS expires, NULL::jsonb AS totals, NULL AS contract,
-         NULL AS "fileName", (SELECT true FROM approval_files f WHERE f.approval_id = payments.approval_id) AS "fileRow"
-       FROM payments LEFT JOIN (SELECT issuer, subject FROM transactions WHERE id = wanted
-         UNION ALL SELECT issuer, subject FROM signed_transfers WHERE id = wanted LIMIT 1) AS sender ON true
+         NULL AS "fileName", (SELECT true FROM approval_files f WHERE f.approval_id = payments.approval_id) AS "fileRow",
+         nullif(private_args IS NOT NULL, false) AS private, recipient IS NULL AS "isUnrecorded"
+       FROM payments LEFT JOIN (SELECT issuer, subject, private_args FROM transactions WHERE id = wanted
+         UNION ALL SELECT issuer, subject, private_args FROM signed_transfers WHERE id = wanted LIMIT 1) AS sender ON true
        WHERE transaction_id = wanted
        UNION ALL SELECT NULL, id, token, recipient, amount::text, reference,
          CASE WHEN kind = 'mint' THEN kind END, NULL, issuer, subject, expires_at,
          (SELECT summary -> 'totals' FROM approval_files WHERE approval_id = id),
          (SELECT contract FROM approval_calls WHERE approval_id = id),
-         (SELECT summary ->> 'name' FROM approval_files WHERE approval_id = id), NULL
+         (SELECT summary ->> 'name' FROM approval_files WHERE approval_id = id), NULL,
+         nullif(private_args IS NOT NULL OR terms = 'erased', false), terms <> 'kept'
        FROM approval_requests WHERE id = wanted LIMIT 1) AS terms`,
     [ids],
   );

@@ -52,7 +52,14 @@ export async function signTypedData(context: MessageContext, params: unknown, ca
     ...(typeof verifyingContract === 'string' ? { verifyingContract: verifyingContract.toLowerCase() } : {}),
   };
   const digestOf = (): Uint8Array => typedDataDigest(typed);
-  const purpose = typedDataPurpose(primaryType, domain, messageArguments(typed.types, primaryType, typed.message));
+  const { authorization } = context;
+  // A permit for a private token has the terms of a call.
+  const isWithheld =
+    intent.verifyingContract !== undefined &&
+    !authorization.recordsPrivate('call') &&
+    (await authorization.mayBePrivate(intent.verifyingContract));
+  const fields = isWithheld ? {} : messageArguments(typed.types, primaryType, typed.message);
+  const purpose = typedDataPurpose(primaryType, domain, fields);
   const signature = await signed(context, caller, account, intent, purpose, digestOf);
   const authorized = authorizationIn(typed, account.address);
   // The signature leaves the gateway only once statements can explain its debit.

@@ -1,6 +1,7 @@
 /** SQL for the history of payees. Payments of all accounts count, so that another key hides no change. */
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
-import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { AuditActor, Payment } from '@quorum-operator/common/formats/audit/entry.ts';
+import { fingerprint } from '../../adapters/store/migrations/0048-private-terms.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 
 /** Bounds each search of an address's or a user's payments. No index orders those of an address. */
@@ -27,6 +28,26 @@ const paying = (
     UNION ALL SELECT ${COLUMNS} FROM signed_transfers WHERE id = p.transaction_id LIMIT 1) AS t
   WHERE t.status NOT IN ('failed', 'replaced') AND t.receipt_status IS DISTINCT FROM 0`;
 
+interface SignedPayment extends AuditActor {
+  readonly payee?: string | undefined;
+  readonly policyVersion?: string | undefined;
+  readonly payment?: Payment | undefined;
+}
+
+/** Remembers that a named payee was paid privately, because the payment's record does not say so. */
+export async function insertPaidPayees(queries: Queries, signed: readonly SignedPayment[]): Promise<void> {
+  const paid = signed.flatMap(({ payee, policyVersion = '', payment, issuer, subject }) =>
+    payee === undefined ? [] : [[payee, policyVersion, ...(payment?.approvalId ? ['', ''] : [issuer, subject])]],
+  );
+  if (paid.length === 0) return;
+  await queries.query(
+    `INSERT INTO paid_payees SELECT DISTINCT ${fingerprint('paid ->> 0')}, paid ->> 1, paid ->> 2, paid ->> 3, now()
+     FROM json_array_elements($1::json) AS paid ORDER BY 1, 2, 3, 4
+     ON CONFLICT (payee, policy_version, issuer, subject) DO UPDATE SET paid_at = excluded.paid_at`,
+    [JSON.stringify(paid)],
+  );
+}
+
 export async function lastPayment(
   queries: Queries,
   addresses: readonly NamedAddress[],
@@ -35,7 +56,8 @@ export async function lastPayment(
   const [last] = await queries.query<FormerPayment>(
     `SELECT address, named_at::text AS at FROM json_to_recordset($1::json) AS w (address text, versions text[]), LATERAL (
        SELECT created_at, CASE WHEN policy_version = ANY (versions) THEN created_at ELSE '-infinity' END AS named_at
-       FROM ${paying('payments')} AND p.recipient = w.address LIMIT ${MAX_COMPARED}) AS paid
+       FROM ((SELECT created_at, policy_version FROM ${paying('payments')} AND p.recipient = w.address LIMIT ${MAX_COMPARED})
+         UNION ALL SELECT paid_at, policy_version FROM paid_payees WHERE payee = ${fingerprint('w.address')}) AS signed) AS paid
      ORDER BY named_at DESC, created_at DESC LIMIT 1`,
     [JSON.stringify(addresses)],
   );
@@ -57,7 +79,9 @@ export async function isPaidSince(
     `SELECT 1 FROM ${paying(candidates)} AND p.recipient = $1 AND policy_version = ANY ($2::text[])
        AND (SELECT outcome <> 'moved' FROM payment_outcomes WHERE transaction_id = p.transaction_id) IS NOT TRUE
        AND (p.approval_id IS NOT NULL OR (issuer = $4 AND subject = $5)) AND created_at > $3::text::timestamptz
-       AND ended_at IS NOT NULL LIMIT 1`,
+       AND ended_at IS NOT NULL
+     UNION ALL SELECT 1 FROM paid_payees WHERE payee = ${fingerprint('$1')} AND policy_version = ANY ($2::text[])
+       AND (subject = '' OR (issuer = $4 AND subject = $5)) AND paid_at > $3::text::timestamptz LIMIT 1`,
     [address, versions, since, payer?.issuer ?? null, payer?.subject ?? null],
   );
   return found.length > 0;

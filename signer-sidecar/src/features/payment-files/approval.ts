@@ -20,6 +20,7 @@ import { digestOf, type FileRow, termsOf } from '../payments/file.ts';
 import { transferIntent } from '../payments/transfer.ts';
 import type { TransferContext } from '../transfers/request.ts';
 import type { Due, FileRule } from './checks.ts';
+import { closureOf } from './problems.ts';
 import type { ParsedFile } from './request.ts';
 import { attemptsOf, requestsOf } from './rows.ts';
 
@@ -55,7 +56,7 @@ export async function requestApproval(
       throw tooManyApprovals(MAX_PENDING_PER_USER);
     if ((await countPending(queries, payer.identity, 'file')) >= MAX_PENDING_FILES)
       throw tooManyApprovals(MAX_PENDING_FILES, 'payment files');
-    await insertApproval(queries, context.organization, {
+    await insertApproval(queries, context, {
       ...approval,
       idempotencyKey: undefined,
       expiresAfterMinutes,
@@ -101,12 +102,13 @@ export async function coverageOf(
   const id = approvalId ?? holders.values().next().value;
   if (id === undefined) return { rows: unpaid, errors: [] };
   const request = await findApproval(context, id);
-  if (
-    request.kind === 'file' &&
-    isSameUser(request.requester, caller.identity) &&
-    hasSameOptions(context, request, file)
-  ) {
+  const isOwn = isSameUser(request.requester, caller.identity);
+  // Nothing more is signed, and the report compares each row with its own payment.
+  if (request.kind === 'erased' && isOwn) return { rows: [], errors: closureOf(request) };
+  if (request.kind === 'file' && isOwn && hasSameOptions(context, request, file)) {
     const stored = await rowsOfRequest(context.store, id, requestedTransfer(context, request));
+    // The request was erased since it was read.
+    if (stored.length === 0) return coverageOf(context, caller, file, unpaid, id);
     const isSigned = new Map(stored.map((row) => [termsOf(row), row.signed]));
     const given = new Set(file.rows.map(termsOf));
     if (

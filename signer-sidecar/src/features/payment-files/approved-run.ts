@@ -136,7 +136,10 @@ export class ApprovedRun {
       this.#result = { errors: [], failures: new Map(refused.map(([row, error]) => [row.reference, error])) };
       const [{ line }, error] = refused[0]!;
       this.stop(causeOf(problemOf(error, line)));
-    } else if (failures.size > 0) context.log.warn({ err: [...failures.values()][0], id }, RETRYING);
+    } else if (failures.size > 0) {
+      // A refusal can quote a row's amount.
+      context.log.warn({ err: [...failures.values()].find(isOutage), id }, RETRYING);
+    }
     return signed === rows.length;
   }
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FileProblem, PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
-import { approvalClosed, fileRefused, requesterDisabled } from '../../base/errors.ts';
+import { fileRefused, requesterDisabled } from '../../base/errors.ts';
 import { inOrder, unreadable } from '../../base/file-problems.ts';
 import type { FileApproval } from '../approvals/approval.ts';
 import { asRequester } from '../approvals/approvals.ts';
@@ -15,7 +15,7 @@ import { type Coverage, coverageOf, requestApproval } from './approval.ts';
 import type { RunResult } from './approved-run.ts';
 import type { FileContext } from './approved-runs.ts';
 import { checkRows, type Due } from './checks.ts';
-import { doubtProblems, problemOf } from './problems.ts';
+import { closureOf, doubtProblems, problemOf } from './problems.ts';
 import type { ParsedFile } from './request.ts';
 import { resultsOf } from './results.ts';
 import { attemptsOf, databaseTime, stillUnmined } from './rows.ts';
@@ -168,11 +168,9 @@ async function resume(context: FileContext, file: ParsedFile, { caller, runId, a
 }
 
 function closure(request: FileApproval | undefined): FileProblem[] {
-  if (request === undefined || request.state === 'signed') return [];
+  if (request === undefined) return [];
   if (request.state === 'pending') return request.requesterEnabled ? [] : [problemOf(requesterDisabled())];
-  return [
-    { ...problemOf(approvalClosed(request.id, request.state)), action: 'To pay the unpaid rows, run the file again.' },
-  ];
+  return closureOf(request);
 }
 
 export function timerOf({ wait, caller, isDraining }: Options): () => boolean {

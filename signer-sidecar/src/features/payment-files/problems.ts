@@ -1,6 +1,6 @@
 import type { Doubt, DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
-import { doubtfulPayment, RpcError } from '../../base/errors.ts';
+import { approvalClosed, doubtfulPayment, RpcError } from '../../base/errors.ts';
 import { unaccepted } from '../payments/acceptance.ts';
 import { forFile } from '../payments/file.ts';
 
@@ -10,6 +10,12 @@ export function problemOf(
   column?: string,
 ): FileProblem {
   return { line, column, reason, message: forFile(message), action };
+}
+
+/** Returns the error of a file whose request was closed before every row was signed. */
+export function closureOf({ id, state }: { id: string; state: string }): FileProblem[] {
+  if (state === 'signed') return [];
+  return [{ ...problemOf(approvalClosed(id, state)), action: 'To pay the unpaid rows, run the file again.' }];
 }
 
 export const isOutage = ({ data, httpStatus }: RpcError): boolean => data.retryable || httpStatus >= 500;

@@ -2,12 +2,12 @@ import { MAX_FILE_ROWS, type PaymentFile, paymentFile } from '@quorum-operator/c
 import { approvalClosed, fileRefused, RpcError, throwDatabaseError, tooManyFiles } from '../../base/errors.ts';
 import { inOrder } from '../../base/file-problems.ts';
 import { type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
-import type { FileApproval } from '../approvals/approval.ts';
+import type { ErasedApproval, FileApproval } from '../approvals/approval.ts';
 import { asRequester, vote } from '../approvals/approvals.ts';
 import { rowsOfRequest } from '../approvals/file-rows.ts';
 import { requestedTransfer } from '../approvals/requested.ts';
 import type { ApproveFile } from '../approvals/routes.ts';
-import { isFullyApproved, refreshed } from '../approvals/state.ts';
+import { findApproval, isFullyApproved, refreshed } from '../approvals/state.ts';
 import { storedWarnings } from '../approvals/warning-rows.ts';
 import { mayLearnState } from '../payments/access.ts';
 import { countOf, totalsOf } from '../payments/file.ts';
@@ -19,7 +19,7 @@ import { fileBody, parseFile, sheetOf } from './request.ts';
 import { RowBudget } from './row-budget.ts';
 import { databaseTime } from './rows.ts';
 import { parseRun } from './run-id.ts';
-import { unattendedView } from './views.ts';
+import { erasedView, unattendedView } from './views.ts';
 
 const STATUS = { allowed: 200, needs_approval: 200, paid: 200, awaiting_approval: 202, paying: 202, incomplete: 207 };
 
@@ -84,6 +84,10 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
 export function fileApprover(context: FileContext): ApproveFile {
   const approve: ApproveFile = async (found, { caller, body: { wait }, isDraining }) => {
     const options = { caller, wait, isDraining };
+    if (found.kind === 'erased') {
+      await vote(context, found, caller);
+      return respond(countOf(found.remains.totals), () => erasedView(context, found));
+    }
     const { totals, sha256 } = found.file;
     const report = (request: FileApproval, followed?: Options['followed']): Promise<RestResponse> =>
       respond(countOf(totals), () => approverView(context, request, { ...options, followed }));
@@ -102,6 +106,7 @@ export function fileApprover(context: FileContext): ApproveFile {
 async function approverView(context: FileContext, request: FileApproval, options: Options): Promise<PaymentFile> {
   const shared = requestedTransfer(context, request);
   const rows = await rowsOfRequest(context.store, request.id, shared);
+  if (rows.length === 0) return erasedView(context, (await findApproval(context, request.id)) as ErasedApproval);
   const unsigned = rows.filter(({ signed }) => !signed);
   if (request.state !== 'pending' && unsigned.length === rows.length) throw approvalClosed(request.id, request.state);
   const file = { account: shared.account, rows, errors: [], warnings: await storedWarnings(context.store, request.id) };

@@ -1,13 +1,17 @@
 import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import type { PaymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Caller } from '../../base/caller.ts';
-import type { FileApproval, Requirement } from '../approvals/approval.ts';
+import { approvalClosed } from '../../base/errors.ts';
+import type { ErasedApproval, FileApproval, Requirement } from '../approvals/approval.ts';
+import { erasedFile } from '../approvals/erased.ts';
+import { withoutAmounts } from '../approvals/file-outcome.ts';
 import { unsignedTotals } from '../approvals/file-rows.ts';
 import { countedVotes } from '../approvals/state.ts';
-import { countOf, type FileRow, rowView, type Totals, totalsOf, totalViews } from '../payments/file.ts';
+import { type Counts, countOf, type FileRow, rowView, type Totals, totalsOf, totalViews } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
 import { strandedStep } from '../transactions/next-step.ts';
 import type { TransferContext } from '../transfers/request.ts';
+import { closureOf } from './problems.ts';
 import type { ParsedFile } from './request.ts';
 import { type Result, resultsOf } from './results.ts';
 import { attemptsOf } from './rows.ts';
@@ -32,13 +36,13 @@ export const wholeOf = ({ account, rows }: ParsedFile): { account: string; total
 export async function progressView(
   context: TransferContext,
   { id, request }: Pick<Run, 'id' | 'request'>,
-  { account, totals, unpaid }: { account: string; totals: Totals; unpaid: Totals },
+  { account, totals, unpaid }: { account: string; totals: Totals; unpaid: Counts },
   rule?: Requirement,
 ): Promise<PaymentFile> {
   const required = request?.required ?? rule;
   return {
     state: 'paying',
-    run: formatRun({ ...id, approvalId: request?.id }),
+    run: formatRun({ ...id, approvalId: request?.id ?? id.approvalId }),
     account,
     count: countOf(totals),
     signed: countOf(totals) - countOf(unpaid),
@@ -66,6 +70,31 @@ export async function unattendedView(
 ): Promise<PaymentFile> {
   const unpaid = await unsignedTotals(context.store, request.id);
   return progressView(context, { id, request: { ...request, isPaying: true } }, { ...whole, unpaid });
+}
+
+/**
+ * The approver's report of a private file whose terms are erased. Its `run` continues nothing.
+ * @throws RpcError if no row was signed
+ */
+export async function erasedView(context: TransferContext, request: ErasedApproval): Promise<PaymentFile> {
+  const { id, state, address, required } = request;
+  const { count, totals, progress, rows = [] } = await erasedFile(context, request, true);
+  if (progress === undefined) throw approvalClosed(id, state);
+  const unpaid = rows.filter((row) => row.state === 'unpaid');
+  const byToken = [...Map.groupBy(unpaid, ({ token }) => token)];
+  return {
+    state: progress === 'paid' || progress === 'paying' ? progress : 'incomplete',
+    run: formatRun({ digest: '0'.repeat(32), since: Date.now() * 1_000, approvalId: id }),
+    account: address,
+    count,
+    signed: count - unpaid.length,
+    totals,
+    unpaid: withoutAmounts(byToken.map(([token, own]) => ({ token, count: own.length }))),
+    approval: { id, count: required.count, roles: [...required.roles], approvals: countedVotes(request).length },
+    rows,
+    errors: closureOf(request),
+    warnings: [],
+  };
 }
 
 /** Like `progressView`, with the result of each row and the warnings. */

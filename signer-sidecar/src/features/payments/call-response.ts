@@ -11,7 +11,7 @@ import type { PaymentContext } from './context.ts';
 import { partyOf } from './outcomes.ts';
 import { partyFields } from './payment-fields.ts';
 import { briefly, waitForOutcome } from './receipt.ts';
-import { type ResponseOptions, type Sent, whileWaiting } from './response.ts';
+import { REASON_ERASED, type ResponseOptions, type Sent, whileWaiting } from './response.ts';
 import type { CallRequest } from './transfer.ts';
 import { warningsField } from './warnings.ts';
 
@@ -35,15 +35,19 @@ export const withCreatedAddress = (call: CallView, from: string, nonce: number |
     ? call
     : { ...call, contractAddress: getCreateAddress({ from, nonce }).toLowerCase() };
 
+/** A signed private call whose data is no longer stored. */
+export type ErasedCall = Pick<CallRequest, 'account' | 'privacy'> & { readonly view: CallView };
+
 /** @throws RpcError `reverted` for a mined call that the contract refused */
 export async function awaitCall(
   context: PaymentContext,
-  request: CallRequest,
+  request: CallRequest | ErasedCall,
   { id, hash, nonce, privateSend, doubts = [] }: Sent,
   { wait, stopWaiting, approvalId }: ResponseOptions,
 ): Promise<SignedCall> {
   const account = request.account.address;
-  const { call, warnings } = await reviewCall(context, request);
+  const { call, warnings } =
+    'view' in request ? { call: request.view, warnings: [] } : await reviewCall(context, request);
   const terms = {
     id,
     approvalId,
@@ -78,6 +82,7 @@ export async function awaitCall(
   );
   const mined = { ...terms, hash: receipt.hash, state: 'mined' as const, blockNumber, gasUsed: String(gasUsed) };
   if (ok) return mined;
+  if ('view' in request) throw reverted(REASON_ERASED, { transaction: mined });
   const payload = request.privacy && request.call.data;
   const revert = (await briefly(whyReverted(chain!, receipt.hash, receipt, payload))) ?? { kind: 'silent' as const };
   throw reverted(revertText(revert), { revert, transaction: { ...mined, call } });

@@ -15,6 +15,12 @@ export interface FileRow extends Transfer {
 
 export type Totals = FileSummary['totals'];
 
+/** Totals that lack their amounts if the file is private. */
+export type Counts = readonly (Omit<Totals[number], 'amount'> & { readonly amount?: string | undefined })[];
+
+/** Stands for the text of a private amount that is not stored. */
+export const UNRECORDED = 'an unrecorded amount';
+
 export const sumOf = (rows: readonly { amount: bigint }[]): bigint =>
   rows.reduce((sum, { amount }) => sum + amount, 0n);
 
@@ -23,7 +29,7 @@ export function totalsOf(rows: readonly Pick<FileRow, 'token' | 'amount'>[]): To
   return byToken.map(([token, own]) => ({ token, count: own.length, amount: String(sumOf(own)) }));
 }
 
-export const countOf = (totals: Totals): number => totals.reduce((sum, { count }) => sum + count, 0);
+export const countOf = (totals: Counts): number => totals.reduce((sum, { count }) => sum + count, 0);
 
 export const termsOf = ({ token, recipient, amount, reference }: FileRow): string =>
   JSON.stringify([token, recipient, String(amount), reference]);
@@ -48,11 +54,11 @@ export function policyGroups({ policies }: ViewContext, rows: readonly FileRow[]
   return [...groups.values()];
 }
 
-export function totalViews({ units }: Pick<ViewContext, 'units'>, totals: Totals): Promise<FileTotal[]> {
+export function totalViews({ units }: Pick<ViewContext, 'units'>, totals: Counts): Promise<FileTotal[]> {
   return Promise.all(
     totals.map(async (total) => ({
       ...total,
-      amountText: formatAmount(BigInt(total.amount), await units.read(total.token)),
+      amountText: total.amount ? formatAmount(BigInt(total.amount), await units.read(total.token)) : UNRECORDED,
     })),
   );
 }

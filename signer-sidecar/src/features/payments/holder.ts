@@ -6,6 +6,7 @@ import { isSameUser } from '../../base/identity.ts';
 import { payeeName } from '../payees/names.ts';
 import { restrictedTransaction, transactionAccess } from './access.ts';
 import type { OutcomeContext, ViewContext } from './context.ts';
+import { UNRECORDED } from './file.ts';
 import { type TransactionView, transactionById } from './history-rows.ts';
 
 type Terms = Pick<TransactionView, 'token' | 'recipient' | 'amount' | 'unit'>;
@@ -13,7 +14,7 @@ type Terms = Pick<TransactionView, 'token' | 'recipient' | 'amount' | 'unit'>;
 /** Returns text such as "12.50 EURT to 0x… (Acme)". Read the token's unit first. */
 export function termsText(context: ViewContext, { token, recipient, amount, unit }: Terms): string {
   const name = payeeName(context, recipient);
-  const sum = amount ? formatAmount(BigInt(amount), unit ?? context.units.known(token)) : 'an unrecorded amount';
+  const sum = amount ? formatAmount(BigInt(amount), unit ?? context.units.known(token)) : UNRECORDED;
   return `${sum} to ${recipient ?? 'an unrecorded recipient'}${name ? ` (${name})` : ''}`;
 }
 

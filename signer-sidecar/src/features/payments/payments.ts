@@ -7,12 +7,12 @@ import { inTurn } from '../gas/simulate.ts';
 import type { LockedAccount } from '../nonces/locked.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import type { UnnamedRequest } from '../transactions/identical-rows.ts';
-import { awaitCall, type SignedCall } from './call-response.ts';
+import { awaitCall, type ErasedCall, type SignedCall } from './call-response.ts';
 import { type PricedIntent, simulateTransfer } from './check.ts';
 import type { PaymentContext } from './context.ts';
 import { payingKey, withPayingKey } from './paying-key.ts';
-import { awaitTransfer, type ResponseOptions, type Sent, type TransferResponse } from './response.ts';
-import { type CallRequest, requestOf, type Signable, type Transfer } from './transfer.ts';
+import { awaitTransfer, type ResponseOptions, type ResponseTo, type Sent } from './response.ts';
+import { type CallRequest, type ErasedTransfer, requestOf, type Signable, type Transfer } from './transfer.ts';
 
 /** The doubts of one request, as far as they can be found without the account's lock. */
 export interface Examination {
@@ -46,8 +46,12 @@ export interface Payments {
   doubtsOf(transfers: readonly (Signable & { readonly line?: number })[], payer?: AuditActor): Promise<Doubt[]>;
   /** `sendTransfer` in sending/send.ts. */
   send(transfer: Signable, caller: Caller, approval?: TransactionIntent['approval']): Promise<Sent | NeedsApproval>;
-  awaitTransfer(transfer: Transfer, sent: Sent, options: ResponseOptions): Promise<TransferResponse>;
-  awaitCall(request: CallRequest, sent: Sent, options: ResponseOptions): Promise<SignedCall>;
+  awaitTransfer<Paid extends Transfer | ErasedTransfer>(
+    transfer: Paid,
+    sent: Sent,
+    options: ResponseOptions,
+  ): Promise<ResponseTo<Paid>>;
+  awaitCall(request: CallRequest | ErasedCall, sent: Sent, options: ResponseOptions): Promise<SignedCall>;
 }
 
 export function openPayments(

@@ -5,7 +5,7 @@ import { referenceConflict } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import type { LockedAccount } from '../nonces/locked.ts';
-import { FULL_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
+import { paymentOf } from '../policies/disclosure.ts';
 import { mayBeMined } from '../transactions/rows.ts';
 import { hasReference, transactionById } from './history-rows.ts';
 import { IS_UNPAID } from './outcome-rows.ts';
@@ -75,7 +75,7 @@ export function matchingTerms(
   intent: Intent,
   { recipient, token, amount, operation }: Payment,
 ): Record<string, boolean | undefined> {
-  const asked = paymentOf(intent, FULL_DISCLOSURE) ?? {};
+  const asked = paymentOf(intent, 'terms') ?? {};
   return {
     recipient: recipient === undefined ? undefined : recipient === asked.recipient,
     token: token === asked.token,

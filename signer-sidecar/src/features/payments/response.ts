@@ -24,10 +24,13 @@ import { currentOutcome, outcomeOfReceipt, partyOf, type SentPayment, type Trans
 import { paymentFields } from './payment-fields.ts';
 import { movedFields, reviewFields } from './readable.ts';
 import { briefly, waitForOutcome } from './receipt.ts';
-import { requestOf, type Transfer } from './transfer.ts';
+import { type ErasedTransfer, requestOf, type Transfer } from './transfer.ts';
 
 /** Each request that waits for a receipt holds an in-flight slot. Requests beyond this limit return immediately. */
 const MAX_WAITING = 64;
+
+/** A node finds a revert reason by repeating the call. */
+export const REASON_ERASED = 'its reason is unknown, because the private terms are erased';
 
 export const transferResponse = z
   .strictObject({
@@ -57,6 +60,8 @@ export const transferResponse = z
 /** `unit` is the recorded one, from which `review` writes the amounts. */
 export type TransferResponse = z.output<typeof transferResponse> & { unit?: Unit | undefined };
 
+export type ResponseTo<Paid> = Paid extends Transfer ? TransferResponse : Omit<TransferResponse, 'receiver' | 'amount'>;
+
 let waiting = 0;
 
 export type Sent = Pick<StoredTransaction, 'id' | 'hash' | 'nonce' | 'privateSend'> & {
@@ -83,18 +88,24 @@ export interface ResponseOptions {
  * @throws RpcError `reverted` or `not_moved` for a mined transaction that moved nothing, and `outcome_unknown` for an
  * unconfirmed one
  */
+export async function awaitTransfer<Paid extends Transfer | ErasedTransfer>(
+  context: PaymentContext,
+  transfer: Paid,
+  sent: Sent,
+  options: ResponseOptions,
+): Promise<ResponseTo<Paid>>;
 export async function awaitTransfer(
   context: PaymentContext,
-  transfer: Transfer,
+  transfer: Transfer | ErasedTransfer,
   sent: Sent,
   { wait, stopWaiting, approvalId }: ResponseOptions,
-): Promise<TransferResponse> {
+): Promise<ResponseTo<ErasedTransfer>> {
   const { id } = sent;
   const view = sent.fresh ? undefined : await briefly(transactionById(context.store, id));
-  const response: TransferResponse = {
+  const response = {
     id,
     hash: sent.hash,
-    state: 'sent',
+    state: 'sent' as const,
     ...transferFields(transfer),
     approvalId,
     ...(sent.doubts?.length && { warnings: asAccepted(sent.doubts) }),
@@ -117,6 +128,7 @@ export async function awaitTransfer(
   if (outcome === 'moved') return { ...transaction, received, debited, unit: view?.unit };
   if (outcome === 'not_moved') throw notMoved({ transaction, settlement });
   if (outcome === 'unconfirmed') throw unconfirmed(inDoubt ? { ...transaction, state: 'replaced' } : transaction);
+  if (transfer.amount === undefined) throw reverted(REASON_ERASED, { transaction });
   const payload = transfer.privacy && requestOf(transfer).data;
   const revert: Revert = (party && receipt && (await briefly(whyReverted(party, receipt.hash, receipt, payload)))) ?? {
     kind: 'silent',
@@ -129,13 +141,15 @@ export type TransferFields = Pick<
   'account' | 'receiver' | 'token' | 'amount' | 'reference' | 'sendReference' | keyof typeof paymentFields
 >;
 
-export function transferFields(transfer: Transfer): TransferFields {
+export function transferFields(transfer: Transfer): TransferFields;
+export function transferFields(transfer: Transfer | ErasedTransfer): Omit<TransferFields, 'receiver' | 'amount'>;
+export function transferFields(transfer: Transfer | ErasedTransfer): object {
   const { account, recipient: receiver, token, amount, reference, sendReference, operation, privacy } = transfer;
   return {
     account: account.address,
     receiver,
     token,
-    amount: String(amount),
+    amount: amount?.toString(),
     reference,
     sendReference,
     operation,
@@ -144,7 +158,7 @@ export function transferFields(transfer: Transfer): TransferFields {
 }
 
 function sentPayment(
-  { account, operation, token, recipient, amount }: Transfer,
+  { account, operation, token, recipient, amount }: Transfer | ErasedTransfer,
   { id, hash, privateSend }: Sent,
 ): SentPayment {
   const from = operation === 'mint' ? ZeroAddress : account.address;

@@ -29,6 +29,9 @@ export interface Transfer {
   readonly call?: undefined;
 }
 
+/** A signed private transfer whose recipient and amount are no longer stored. */
+export type ErasedTransfer = Omit<Transfer, 'recipient' | 'amount'> & { recipient?: undefined; amount?: undefined };
+
 export interface Call {
   /** Absent for a creation. */
   readonly to?: string | undefined;

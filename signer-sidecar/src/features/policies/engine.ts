@@ -5,8 +5,9 @@ import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { OwnPayees } from '../payees/merge.ts';
 import { checkPolicies, type PolicyCaller, type PolicyVerdict, policiesOf } from './check.ts';
-import { type Disclosure, disclosureBy, FULL_DISCLOSURE, NO_DISCLOSURE } from './disclosure.ts';
+import type { Disclosure } from './disclosure.ts';
 import { type Limit, limitsOf } from './limits.ts';
+import { ruledTransfer } from './token-rules.ts';
 
 /** Policies, and the accounts that they were written for. */
 export type LoadedPolicies = PolicySnapshot & {
@@ -49,9 +50,9 @@ export class PolicyEngine {
 
   disclosure(caller: PolicyCaller, account: { name: string }, intent: Intent): Disclosure {
     const snapshot = this.snapshot();
-    if (snapshot === undefined) return NO_DISCLOSURE;
-    if (snapshot.settings.recordPrivateTransfers) return FULL_DISCLOSURE;
-    return disclosureBy(policiesOf(snapshot, caller, account), intent);
+    if (snapshot === undefined) return 'nothing';
+    if (snapshot.settings.recordPrivateTransfers) return 'terms';
+    return policiesOf(snapshot, caller, account).some((policy) => ruledTransfer(policy, intent)) ? 'token' : 'nothing';
   }
 }
 

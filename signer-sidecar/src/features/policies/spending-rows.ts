@@ -46,4 +46,11 @@ export async function addSpending(queries: Queries, address: string, charges: re
   );
 }
 
+/** Deletes the totals of days that have ended in every time zone. The total of one private payment is its amount. */
+export async function pruneSpending(queries: Queries): Promise<void> {
+  await queries.query(
+    "DELETE FROM policy_spending WHERE day < to_char(now() AT TIME ZONE 'UTC' - interval '1 day', 'YYYY-MM-DD')",
+  );
+}
+
 const columnsOf = ({ policy, day, user }: Total): string[] => [policy, day, user];

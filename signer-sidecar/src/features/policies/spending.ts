@@ -10,10 +10,6 @@ import type { Permit, Refusal } from './check.ts';
 import { type Budget, describeAmount } from './limits.ts';
 import { addSpending, type Charge, readSpending, totalKey } from './spending-rows.ts';
 
-const KEPT_DAYS = 35;
-const PRUNE_INTERVAL_MS = 3_600_000;
-let prunedAt = Number.NEGATIVE_INFINITY;
-
 /** One account's daily totals within one database transaction. To charge them, hold the account's lock. */
 export class DaySpending {
   readonly #queries: Queries;
@@ -66,15 +62,6 @@ export class DaySpending {
     const charges = [...signed].flatMap((id) => this.chargesOf(id));
     if (charges.length === 0) return;
     await addSpending(this.#queries, this.#address, charges);
-    await this.#prune(charges[0]!.day);
-  }
-
-  /** Deletes old totals, at most once an hour. `today` is yyyy-mm-dd. */
-  async #prune(today: string): Promise<void> {
-    if (performance.now() - prunedAt < PRUNE_INTERVAL_MS) return;
-    prunedAt = performance.now();
-    const before = new Date(Date.parse(today) - KEPT_DAYS * 86_400_000).toISOString().slice(0, 10);
-    await this.#queries.query('DELETE FROM policy_spending WHERE address = $1 AND day < $2', [this.#address, before]);
   }
 }
 

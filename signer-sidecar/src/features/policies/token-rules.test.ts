@@ -131,11 +131,10 @@ test('rejects a token that is listed twice in different case', () => {
 });
 
 test.each<[string, object, PolicySettings, object | undefined]>([
-  ['nothing without a limit', {}, {}, undefined],
-  ['the recipient under recipients', { recipients: [PAYEE] }, {}, { token: TOKEN, recipient: PAYEE }],
-  ['the amount under a limit', { maxPerDay: '9' }, {}, { token: TOKEN, amount: '5' }],
-  ['both under approval', { approval: { roles: ['a'] } }, {}, { token: TOKEN, recipient: PAYEE, amount: '5' }],
-  ['both after an opt-in', {}, { recordPrivateTransfers: true }, { token: TOKEN, recipient: PAYEE, amount: '5' }],
+  ['only the token under recipients', { recipients: [PAYEE] }, {}, { token: TOKEN }],
+  ['only the token under a limit', { maxPerDay: '9' }, {}, { token: TOKEN }],
+  ['only the token under approval', { approval: { roles: ['a'] } }, {}, { token: TOKEN }],
+  ['the terms after an opt-in', {}, { recordPrivateTransfers: true }, { token: TOKEN, recipient: PAYEE, amount: '5' }],
 ])('records of a private transfer %s', (_, rules, settings, expected) => {
   const intent = send(5n, { private: true });
   expect(paymentOf(intent, engine([payments(rules)], settings).disclosure(alice, account, intent))).toEqual(expected);
@@ -198,14 +197,11 @@ test.each<[string, Intent, string]>([
   expect(outcome([payments({ privateFor: [BRAVO, CHARLIE], privateFrom: OWN }, { methods })], intent)).toBe(expected);
 });
 
-test('records the parties with the recipient or under a rule for them, and otherwise not', () => {
+test('records the parties only after an opt-in, and nothing of a private transfer that no token rule covers', () => {
   const intent = privately([BRAVO]);
-  expect(recorded({ recipients: [PAYEE] }, intent)).toEqual({ token: TOKEN, recipient: PAYEE, ...intent.parties });
-  expect(recorded({ privateFor: [] }, intent)).toEqual({ token: TOKEN, ...intent.parties });
-  expect(recorded({ maxPerDay: '9', refuseRecipients: ['ZeroAddress'] }, intent)).toEqual({
-    token: TOKEN,
-    amount: '5',
-  });
+  expect(recorded({ privateFor: [BRAVO] }, intent)).toEqual({ token: TOKEN });
+  expect(paymentOf(intent, 'terms')).toMatchObject({ privateFor: [BRAVO], privateFrom: OWN });
+  expect(recorded({}, { ...intent, to: OTHER })).toBeUndefined();
 });
 
 test('adds no default to a token rule, which would change the hash of confirmed policies', () => {

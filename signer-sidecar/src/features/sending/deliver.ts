@@ -41,7 +41,7 @@ export async function deliver(
       throw transactionRejected(outcome.message, 'Another program is using the same account. Stop it, then retry.');
     case 'refused':
       if (!(await isGivenUp(context, account, stored, outcome.message))) return 'done';
-      throw refusalError(outcome.message, stored.privateSend !== undefined);
+      throw refusalError(outcome.forSender ?? outcome.message, stored.privateSend !== undefined);
   }
 }
 

@@ -45,7 +45,7 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
       granted: await spend(context, caller, account, { ...intent, cost: costOf(each) }),
     }));
     const unsigned = unsignedTransaction(body, nonce);
-    const { payment, unit } = context.authorization.recorded(caller, account, intent);
+    const { payment, unit, payee } = context.authorization.recorded(caller, account, intent);
     const purpose = transactionPurpose(body, nonce, { payment, call: context.authorization.recordedCall(intent) });
     const rules = [...(granted ? [granted.rule] : []), ...acceptanceRules(reasonsOf(doubts))];
     const allowed = withRules(origin, rules, granted?.policyVersion);
@@ -57,7 +57,7 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
     const signer = { address: account.address, node: context.audit.node, issuer, subject };
     const transfer = { id: randomUUID(), nonce, hash, privateSend, payment, policyVersion: granted?.policyVersion };
     // The bytes leave the gateway only once the payment is recorded.
-    await insertSignedTransfer(context.store, { ...signer, ...transfer, unit }).catch(throwDatabaseError);
+    await insertSignedTransfer(context.store, { ...signer, ...transfer, unit, payee }).catch(throwDatabaseError);
     return raw;
   });
 }

@@ -1,7 +1,9 @@
 /** Decides whether a caller may have a request signed, and audits the refusals. */
-import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
-import type { Payment, RecordedCall } from '@quorum-operator/common/formats/audit/entry.ts';
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
+import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
+import type { RecordedCall } from '@quorum-operator/common/formats/audit/entry.ts';
 import { isExactTokenCall } from '../../adapters/geth/erc20.ts';
+import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { ApprovalHold, Caller } from '../../base/caller.ts';
@@ -13,8 +15,10 @@ import { type Origin, refusalEntry } from '../audit/entry.ts';
 import type { RefusalLog } from '../audit/refusals.ts';
 import type { Freezes } from '../freezes/freezes.ts';
 import { type NeedsApproval, type PolicyAuthorizer, unlessUnapproved } from '../policies/authorizer.ts';
-import { NO_DISCLOSURE, paymentOf } from '../policies/disclosure.ts';
+import { paymentOf } from '../policies/disclosure.ts';
 import { DaySpending } from '../policies/spending.ts';
+import { tokenTransferOf } from '../policies/token-rules.ts';
+import type { TransactionRecord } from '../transactions/rows.ts';
 
 /** Reasons for which an authenticated user fails to unlock the credential. */
 const NO_ACCESS = new Set(['session_required', 'session_invalid', 'wrong_password', 'too_many_passwords']);
@@ -29,6 +33,9 @@ const REFUSALS = new Set([
   'doubtful_payment',
   'requester_disabled',
 ]);
+
+/** An audit entry waits this long for a node to say whether a contract is private. */
+const KIND_MS = 2_000;
 
 export type LoginHold = Omit<ApprovalHold, 'approvalId'>;
 
@@ -49,6 +56,7 @@ export interface Authorizer {
 
 interface AuthorizationParts {
   readonly store: Store;
+  readonly state?: PrivateState | undefined;
   readonly units: TokenUnits;
   readonly policies: PolicyAuthorizer | undefined;
   /** Verify the user's session or password, in this order. */
@@ -135,16 +143,35 @@ export class Authorization {
     }
   }
 
+  /** Whether `spec.audit` opts in to recording the terms of a private request of this kind. */
+  recordsPrivate(kind: 'transfer' | 'file' | 'call'): boolean {
+    const settings = this.#parts.policies?.engine.snapshot()?.settings;
+    return settings?.[kind === 'call' ? 'recordPrivateCalls' : 'recordPrivateTransfers'] === true;
+  }
+
+  /** Whether a contract is private, or no node says in time that it is not. Never rejects. */
+  async mayBePrivate(contract: string): Promise<boolean> {
+    const { state } = this.#parts;
+    if (state === undefined || state.tesseras().length === 0) return false;
+    const kind = await waitAtMost(
+      state.kindOf(contract).catch(() => undefined),
+      KIND_MS,
+    );
+    return kind === undefined || kind === 'private';
+  }
+
   /** Returns what may be recorded about the request, if it is a transfer. */
-  recorded(caller: Caller, account: Account, intent: Intent): { payment?: Payment; unit?: Unit | undefined } {
+  recorded(caller: Caller, account: Account, intent: Intent): Pick<TransactionRecord, 'payment' | 'unit' | 'payee'> {
     const { policies, units } = this.#parts;
     const isPrivate = intent.kind === 'transaction' && intent.private;
-    const disclosure = isPrivate && policies ? policies.engine.disclosure(caller, account, intent) : NO_DISCLOSURE;
+    const disclosure = isPrivate && policies ? policies.engine.disclosure(caller, account, intent) : 'nothing';
     const payment = paymentOf(intent, disclosure);
     if (payment === undefined) return {};
     const { amount, token } = payment;
     const unit = units.known(token);
+    const unrecorded = payment.recipient === undefined ? tokenTransferOf(intent)?.recipient : undefined;
     return {
+      payee: unrecorded && policies?.engine.snapshot()?.payees.names.has(unrecorded) ? unrecorded : undefined,
       payment: amount === undefined ? payment : { ...payment, amountText: formatAmount(BigInt(amount), unit) },
       unit: token === undefined || unit?.decimals === undefined ? undefined : unit,
     };
@@ -155,24 +182,36 @@ export class Authorization {
     if (intent.kind !== 'transaction' || intent.replaces) return undefined;
     const { to, data, value, approval, isCall } = intent;
     if (!isCall && to !== undefined && (data === '0x' || (value === 0n && isExactTokenCall(data)))) return undefined;
-    const { settings, signatures = new Map() } = this.#parts.policies?.engine.snapshot() ?? {};
+    const { signatures = new Map() } = this.#parts.policies?.engine.snapshot() ?? {};
     const approvers = approval?.approvers.map(({ issuer, subject }) => ({ issuer, subject }));
     const approved = approval && { approvalId: approval.id, approvers };
-    return intent.private && !settings?.recordPrivateCalls
+    return intent.private && !this.recordsPrivate('call')
       ? approved
       : { ...callArguments(intent, signatures), ...approved };
   }
 
-  #writeRefusal(caller: Caller, account: Account, intent: Intent, { data }: RpcError): Promise<void> {
+  async #writeRefusal(caller: Caller, account: Account, intent: Intent, { data }: RpcError): Promise<void> {
     const { policies, refusals } = this.#parts;
-    const rules = [...caller.rules, ...((data.refusals as string[] | undefined) ?? [data.reason])];
     const policyVersion = (data.policyVersion as string | undefined) ?? policies?.engine.snapshot()?.hash;
-    const { payment } = this.recorded(caller, account, intent);
+    // A request that forgot privateFor has private terms too.
+    const isMisdirected =
+      intent.kind === 'transaction' && !intent.private && intent.data !== '0x' && intent.to !== undefined
+        ? await this.mayBePrivate(intent.to)
+        : false;
+    const meant = isMisdirected ? { ...intent, private: true } : intent;
+    const { payment } = this.recorded(caller, account, meant);
+    const isWithheld =
+      meant.kind === 'transaction' && meant.private && !this.recordsPrivate(payment ? 'transfer' : 'call');
+    // After its policy and rule, an objection quotes the amount, the recipient or the function.
+    const objections = (data.refusals as string[] | undefined)?.map((text) =>
+      isWithheld ? text.split(': ')[0]! : text,
+    );
+    const rules = [...caller.rules, ...(objections ?? [data.reason])];
     return refusals.write(
       refusalEntry(caller.identity, account, intent, rules, {
         policyVersion,
         payment,
-        call: this.recordedCall(intent),
+        call: this.recordedCall(meant),
       }),
     );
   }

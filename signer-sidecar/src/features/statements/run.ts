@@ -6,9 +6,11 @@ import type { Registry } from 'prom-client';
 import type { Store } from '../../adapters/store/store.ts';
 import { cached } from '../../base/cached.ts';
 import { Repeater } from '../../base/repeater.ts';
+import { erasePrivateTerms } from '../approvals/rows.ts';
 import { checkApprovals, checkFiles, checkPayments, readDueWork } from '../events/checks.ts';
 import { pruneEvents, publishEvents } from '../events/rows.ts';
 import type { OutcomeContext } from '../payments/context.ts';
+import { pruneSpending } from '../policies/spending-rows.ts';
 import { combineOldPostings } from './entry-rows.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
 import { exportHealth } from './metrics.ts';
@@ -68,6 +70,8 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
   }
 
   every(6_000, () => true, { 'starting statements': () => followHoldings(context) });
+  // Needs no lease, so that it also runs while no node responds.
+  every(5_000, () => true, { 'erasing private terms': () => erasePrivateTerms(store) });
   let complete: Scan[] | undefined;
   const scanning = {
     'reading allowances': async () => {
@@ -94,6 +98,7 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
   every(1_000, isLeader, { 'checking approved files': async () => (await due()).file && checkFiles(context) });
   every(60_000, isLeader, {
     'deleting old events': () => pruneEvents(store, maxBytes),
+    'deleting old daily totals': () => pruneSpending(store),
     'combining entries': () => combineOldPostings(store),
     'vacuuming events': () => vacuum(store),
   });

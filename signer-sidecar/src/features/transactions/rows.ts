@@ -5,6 +5,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
+import { insertPaidPayees } from '../payees/history-rows.ts';
 import type { Charge } from '../policies/spending-rows.ts';
 
 export type TransactionStatus = 'signed' | 'sent' | 'mined' | 'failed' | 'replaced';
@@ -14,6 +15,8 @@ export interface TransactionRecord {
   policyVersion?: string | undefined;
   policy?: string | undefined;
   payment?: Payment | undefined;
+  /** The address of a named payee, if `payment` leaves out its recipient. */
+  payee?: string | undefined;
   /** Set for a call that was signed for an approval request. */
   approvedCall?: TransactionIntent['approval'];
   /** The unit of the payment's token, if a node supplied it. */
@@ -128,6 +131,7 @@ export async function insertTransactions(
     ],
     'transactions-insert',
   );
+  await insertPaidPayees(queries, rows);
   for (const { id, approvedCall } of rows) {
     if (approvedCall === undefined) continue;
     const approvers = JSON.stringify(approvedCall.approvers.map(({ issuer, subject }) => ({ issuer, subject })));

@@ -2,6 +2,7 @@
 import type { MinedTransaction } from '../../adapters/geth/receipts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
+import { insertPaidPayees } from '../payees/history-rows.ts';
 import { insertPayments, type NewTransaction } from './rows.ts';
 
 export type SignedTransfer = Omit<NewTransaction, 'purpose' | 'requestHash' | 'raw'>;
@@ -24,6 +25,7 @@ export async function insertSignedTransfer(queries: Queries, transfer: SignedTra
       ],
     ],
   );
+  await insertPaidPayees(queries, [transfer]);
 }
 
 /** A replaced transfer is checked again for a while, in case a lagging node lacked its receipt. */

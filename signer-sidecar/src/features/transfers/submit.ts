@@ -3,7 +3,8 @@ import type { Caller } from '../../base/caller.ts';
 import { idempotencyConflict, throwDatabaseError } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import type { ApprovalOf } from '../approvals/approval.ts';
-import { isSameRequest, requestApproval, sameTransfer } from '../approvals/request.ts';
+import { repeatedApproval, repeatsErased } from '../approvals/erased.ts';
+import { isSameRequest, requestApproval } from '../approvals/request.ts';
 import { approvalOfKey } from '../approvals/rows.ts';
 import type { Responder } from '../approvals/views.ts';
 import { type AddressOf, currentAddresses } from '../payees/names.ts';
@@ -50,11 +51,12 @@ export async function submit<Request extends Signable, Response>(
     const request = await asFirstRead(context, {
       first: approval,
       read: (addressOf) => read(addressOf, account),
-      isSame: (each) => isSameRequest(context, approval, each),
+      isSame: (each) =>
+        approval.kind === 'erased' ? repeatsErased(context, approval, each) : isSameRequest(context, approval, each),
       conflict: () => idempotencyConflict({ approvalId: approval.id }),
     });
     await context.authorization.authenticate(caller, request.account, transferIntent(request));
-    return respond.stored(sameTransfer(context, approval, request), options);
+    return respond.stored(await repeatedApproval(context, approval, request), options);
   }
 
   const account = await accountOfKey(context, caller);

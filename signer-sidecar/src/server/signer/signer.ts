@@ -177,7 +177,7 @@ export class Signer {
       partyEvidence: this.#parts.partyEvidence,
       allocator: new NonceAllocator(store, chain, audit, log, onForeign, this.#recovery),
       sender: new Sender(chain, privates, store, log),
-      authorization: new Authorization({ store, units, policies, authorizers, freezes, refusals, onRefusal }),
+      authorization: new Authorization({ store, state, units, policies, authorizers, freezes, refusals, onRefusal }),
       signatures: new Signatures({ hsm, audit, freezes, onSignature }),
       assertMaySign: this.#parts.assertMaySign,
       assertUsable: () => this.#assertUsable(),
