@@ -23,6 +23,9 @@ const PATTERNS: readonly RegExp[] = [
     'gi',
   ),
   /(\bPASSWORD ')[^'\n]+/gi,
+  // geth logs why a simulated call reverted, also for a private contract.
+  /(execution reverted: )(?:[^"\\\n]|\\.)+/g,
+  /(\berrdata(?:":"|=))0x[0-9a-f]+/g,
   // The private members of a JWK, and of a Tessera key file.
   /("(?:d|p|q|dp|dq|qi|k|bytes)\\?"\s*:\s*\\?")[\w+/=-]{16,}/g,
   /()\b(?:eyJ[\w-]{8,}\.[\w-]+\.[\w.-]*|AGE-SECRET-KEY-[\w-]+|hv[sb]\.[\w-]{16,}|(?:AKIA|ASIA)[A-Z0-9]{16}\b)/g,

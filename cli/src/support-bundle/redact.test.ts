@@ -44,6 +44,14 @@ test.each([
   expect(new Redactor().redact(text)).toBe(text);
 });
 
+test("removes the revert reasons and revert data from geth's log", () => {
+  const json = (reason: string, data: string) =>
+    `{"err":"execution reverted: ${reason}","errdata":"${data}","lvl":"warn","msg":"Served eth_call"}`;
+  const text = (reason: string, data: string) => `Served eth_call err="execution reverted: ${reason}" errdata=${data}`;
+  for (const line of [json, text])
+    expect(new Redactor().redact(line('\\"Acme\\" owes 4711', '0x08c379a0'))).toBe(line('[redacted]', '[redacted]'));
+});
+
 test('removes the values of a Secret in each encoding, and keeps its public entries', () => {
   const [nodekey, password, address] = ['5a'.repeat(32), 'p@ss "word"/1', `0x${'cd'.repeat(20)}`];
   const entries = {

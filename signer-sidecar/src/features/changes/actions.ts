@@ -64,7 +64,9 @@ const unfreeze: Rule<{ reason?: string }> = async (transaction, { params, body }
 const settle: Rule<{ paid: boolean; reason: string }> = async ({ queries, units }, { params, body }) => {
   const found = await transactionById(queries, params.id!);
   if (found === undefined || body.paid) return undefined;
-  const { id, hash, token, amount, recipient, reference } = found;
+  const { id, hash, token } = found;
+  // A description goes to the audit log, the event feed and chat.
+  const { amount, recipient, reference }: Partial<typeof found> = found.private ? {} : found;
   if ((await storedOutcomes(queries, [id])).get(id)?.settlement) return undefined;
   return {
     kind: 'settle',
@@ -79,7 +81,7 @@ const settle: Rule<{ paid: boolean; reason: string }> = async ({ queries, units 
       ];
       const text = 'The chain does not show whether the recipient was paid. Ask the recipient before you confirm.';
       return sentence(
-        `Record payment ${facts.filter(Boolean).join(' ')} as not paid, so that it can be paid again.`,
+        `Record ${found.private ? 'private ' : ''}payment ${facts.filter(Boolean).join(' ')} as not paid, so that it can be paid again.`,
         contentKey('settle', id),
         [{ group: 'may_pay_twice', text }],
         [`Its transaction is ${hash}.${reasonText(body.reason)}`],

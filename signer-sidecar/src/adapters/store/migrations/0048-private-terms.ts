@@ -26,12 +26,15 @@ const triggers = (state: 'DISABLE' | 'ENABLE'): string =>
   `approval_calls approval_files approval_requests approval_rows approval_runs approval_warnings event_outbox events
     payments rejected_payments transactions`.replace(/\w+/g, `ALTER TABLE $& ${state} TRIGGER USER;`);
 
+/** Each EXISTS spares a signer without such rows a scan of its events. */
 const scrubEvents = (table: string): string => `
 UPDATE ${table} SET data = data - 'reason' || jsonb_build_object(
   'paid', ${withoutAmounts("data -> 'paid'")}, 'unconfirmed', ${withoutAmounts("data -> 'unconfirmed'")})
-WHERE data ? 'progress' AND subject IN (SELECT id FROM approval_requests WHERE terms <> 'kept');
+WHERE EXISTS (SELECT FROM approval_requests WHERE kind = 'file' AND terms <> 'kept')
+  AND data ? 'progress' AND subject IN (SELECT id FROM approval_requests WHERE terms <> 'kept');
 UPDATE ${table} SET data = data || '{"reason": "execution reverted"}'
-WHERE type = 'payment.failed' AND starts_with(data ->> 'reason', 'execution reverted');`;
+WHERE EXISTS (SELECT FROM transactions WHERE status = 'failed' AND error = 'execution reverted')
+  AND type = 'payment.failed' AND starts_with(data ->> 'reason', 'execution reverted');`;
 
 export const sql: string = `
 ${triggers('DISABLE')}
