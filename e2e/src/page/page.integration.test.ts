@@ -26,11 +26,11 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
   afterAll(() => stack.disposeAsync());
 
   const visit = async (user: string, view = '') => (await Tab.open(browser, `${bank.url}#/${view}`)).signIn(user);
-  const transfer = (amount: string, reference: string) =>
+  const transfer = (amount: string, reference: string, receiver = ACME) =>
     bank.rest('paula', '/v1/transfers', {
       amount,
       reference,
-      receiver: ACME,
+      receiver,
       token: bank.token,
       amountUnits: 'token',
       password: PASSWORD,
@@ -491,16 +491,18 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
   });
 
   test("shows an approver of the coin that the payee's address has changed", async () => {
-    const { account } = await transfer('1', 'acme/4750');
+    // Later tests pay Acme, whose address must stay free of doubts.
+    const name = 'Example Energy';
+    const { account } = await transfer('1', 'energy/4750', name);
     const address = addressOf('changed');
     await bank.chain.rpc('anvil_setBalance', [account, toQuantity(parseEther('9'))]);
-    writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([{ name: ACME, address }]));
+    writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([{ name, address }]));
     bank.declare({ name: 'coin', roles: ['payer'], selectors: ['0x'], valueApproval: { roles: ['approver'] } });
     const body = {
-      receiver: ACME,
+      receiver: name,
       amount: '2',
       amountUnits: 'token',
-      reference: 'acme/4751',
+      reference: 'energy/4751',
       accept: ['payee_changed'],
       password: PASSWORD,
     };
@@ -510,8 +512,8 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await bank.rest('paula', '/v1/transfers', body);
     const tab = await visit('anna', 'approvals');
     await tab.sees("A payee's address has changed");
-    await tab.press('acme/4751');
-    await tab.sees('2.00 coins', 'Network coin', `from ${addressOf(ACME)}`, `to ${address}`);
+    await tab.press('energy/4751');
+    await tab.sees('2.00 coins', 'Network coin', `from ${addressOf(name)}`, `to ${address}`);
     await tab.audit('approval-changed-payee');
     await tab.pressAndSign('Approve and pay');
     await tab.sees(MOVED);
