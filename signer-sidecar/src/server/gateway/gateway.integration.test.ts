@@ -391,7 +391,8 @@ describe('limits', () => {
       .spyOn(node, 'answer')
       .mockImplementation((...call) => (JSON.stringify(call).includes('eth_getLogs') ? large : answer(...call)));
     const mallory = await token('mallory', 'rpc://eth_*');
-    const body = JSON.stringify(rpc('eth_getLogs', [{}]));
+    const query = rpc('eth_getLogs', [{ blockHash: `0x${'ab'.repeat(32)}` }]);
+    const body = JSON.stringify(query);
     const head = `POST / HTTP/1.1\r\nhost: x\r\nauthorization: Bearer ${mallory}\r\ncontent-length: ${body.length}\r\n\r\n`;
     const unread: TLSSocket[] = [];
     for (let sent = 0; sent < 4; sent += 1) {
@@ -404,7 +405,7 @@ describe('limits', () => {
       await once(socket, 'readable');
     }
     expect(unread.map((socket) => String(socket.read()).split(' ')[1])).toEqual(['200', '503', '503', '503']);
-    expect((await send(rpc('eth_getLogs', [{}]), { token: good })).text.length).toBeGreaterThan(30 * 1024 * 1024);
+    expect((await send(query, { token: good })).text.length).toBeGreaterThan(30 * 1024 * 1024);
     for (const socket of unread) socket.destroy();
     rpcResponse.mockRestore();
   });
