@@ -12,7 +12,7 @@ import { PricedChain } from './priced-chain.ts';
 import { CHAIN, erc20, ROTATION, Treasury, type User } from './treasury.ts';
 
 type Row = { recipient: string; amount: string; reference: string; token?: string };
-type Answer = Required<PaymentFile> & { reason?: string; faults?: object };
+type Answer = Required<PaymentFile> & { reason?: string; faults?: object; doubts?: object };
 
 const ONE = 1_000_000n;
 const units = (amount: number | string) => String(BigInt(amount) * ONE);
