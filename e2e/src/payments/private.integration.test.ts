@@ -115,7 +115,7 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     expect(rows).toMatchObject([{ state: 'paid' }]);
     expect((await send('2')).rows).toEqual(rows);
     expect((await send('3')).errors).toMatchObject([{ line: 1, reason: 'reference_conflict' }]);
-    expect((await pay('2000000', { reference: 'ROW 01', dryRun: true })).warnings).toMatchObject([
+    expect((await pay('2000000', { reference: 'ROW 01', dryRun: true })).doubts).toMatchObject([
       { reason: 'similar_reference' },
     ]);
     expect(await storedText()).not.toContain(receiver.slice(2));
@@ -129,6 +129,20 @@ describe(`private payments on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeou
     await declare({}, { payees: [{ name: 'Acme', address: `0x${'ef'.repeat(20)}` }] });
     expect(await send()).toMatchObject({ id, receiver, state: 'mined' });
     expect(await storedText()).not.toMatch(new RegExp(`Acme|${receiver.slice(2)}`));
+  });
+
+  test("doubts a repeat after its payee's address changed, or its reference became a date", async () => {
+    const [before, after] = ['a1', 'a2'].map((byte) => `0x${byte.repeat(20)}`) as [string, string];
+    const send = (amount: string, reference?: string) =>
+      pay(amount, { receiver: 'Globex', reference, accept: ['payee_changed'] });
+    await declare({}, { payees: [{ name: 'Globex', address: before }] });
+    const [{ id }] = await Promise.all([send('3'), send('4', '2027-03-14')]);
+    await declare({}, { payees: [{ name: 'Globex', address: after }] });
+
+    expect((await send('3')).doubts).toMatchObject([{ reason: 'repeated_request', transactionId: id }]);
+    expect((await send('4', '14.03.2027')).doubts).toMatchObject([{ reason: 'similar_reference' }]);
+    const others = await Promise.all([pay('3'), send('5', '14.03.2027'), pay('4', { reference: '14-Mar-27' })]);
+    expect(others.map(({ state }) => state)).toEqual(['mined', 'mined', 'mined']);
   });
 
   test('enforces a daily limit on the private payload, and records no amount of a payment', async () => {

@@ -8,17 +8,20 @@ import type { Caller } from '../../base/caller.ts';
 import { isSameRequest } from '../approvals/request.ts';
 import { approvalById, IS_PENDING } from '../approvals/rows.ts';
 import type { LockedAccount } from '../nonces/locked.ts';
+import { otherAddresses } from '../payees/changed-addresses.ts';
 import type { PaymentContext } from '../payments/context.ts';
 import { transactionById } from '../payments/history-rows.ts';
 import { signedOn } from '../payments/holder.ts';
 import { currentOutcome } from '../payments/outcomes.ts';
 import { requestOf, type Signable } from '../payments/transfer.ts';
+import type { TransactionRequest } from '../transactions/fields.ts';
 import { hasPayload } from '../transactions/idempotency.ts';
 import { identicalTransactions, MAX_IDENTICAL, type UnnamedRequest } from '../transactions/identical-rows.ts';
 import { hashOf } from '../transactions/request.ts';
 import type { StoredTransaction } from '../transactions/rows.ts';
 
 const COMPARISONS_IN_FLIGHT = 8;
+const MAX_FORMER_READINGS = 8;
 const ADVICE = 'A reference or an idempotency key of your own makes a request safe to repeat.';
 
 const OUTCOMES = {
@@ -55,8 +58,12 @@ export async function repetitionOf(
   const sent = requestOf(signable);
   // A call belongs to one key. Any key of a rotated account may have paid a transfer.
   const keys = transfer ? context.accounts.lineage(signable.account) : [signable.account];
-  const hashes = keys.map(({ address }) => hashOf({ ...sent, from: address }));
-  const request = { issuer, subject, hashes, recipient: transfer?.recipient, amount: transfer?.amount.toString() };
+  const readings = [sent, ...(await withFormerAddresses(context, sent))];
+  const hashes = [
+    ...new Set(readings.flatMap((each) => keys.map(({ address }) => hashOf({ ...each, from: address })))),
+  ];
+  const recipient = readings.length === 1 ? transfer?.recipient : undefined;
+  const request = { issuer, subject, hashes, recipient, amount: transfer?.amount.toString() };
   const waiting = { issuer, subject, recipient: transfer?.recipient, amount: String(signable.amount) };
   const [candidates, pending] = await Promise.all([
     identicalInBatch(context.store, request),
@@ -65,7 +72,7 @@ export async function repetitionOf(
   const withSamePayload = async (transactions: readonly StoredTransaction[]): Promise<StoredTransaction[]> => {
     const isSame: boolean[] = [];
     await inParallel(transactions.length, COMPARISONS_IN_FLIGHT, async (at) => {
-      isSame[at] = await hasPayload(context, sent, transactions[at]!);
+      for (const reading of readings) isSame[at] ||= await hasPayload(context, reading, transactions[at]!);
     });
     return transactions.filter((_, at) => isSame[at]);
   };
@@ -90,6 +97,21 @@ export async function repetitionOf(
       return approvalDoubt(context, queries, (await pendingCandidates(queries, [waiting]))[0]!, signable);
     },
   };
+}
+
+/** Returns the transactions that the same request meant while one of its payees had another address. */
+async function withFormerAddresses(context: PaymentContext, sent: TransactionRequest): Promise<TransactionRequest[]> {
+  // Words that hold an address, after the selector. A constructor's arguments follow code of any length.
+  const words = sent.data.slice(2 + ((sent.data.length - 2) % 64)).match(/.{64}/g) ?? [];
+  const inData = words.filter((word) => word.startsWith('0'.repeat(24))).map((word) => `0x${word.slice(24)}`);
+  const readings: TransactionRequest[] = [];
+  for (const address of new Set([sent.to ?? [], inData].flat())) {
+    for (const former of await otherAddresses(context, address)) {
+      const data = sent.data.replaceAll(address.slice(2), former.slice(2));
+      readings.push({ ...sent, data, ...(sent.to === address && { to: former }) });
+    }
+  }
+  return readings.slice(-MAX_FORMER_READINGS);
 }
 
 const TOO_MANY: Doubt = {

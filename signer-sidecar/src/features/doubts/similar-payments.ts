@@ -1,10 +1,16 @@
 /** Doubts about a payment that repeats an earlier one's recipient, token and amount under a similar reference. */
+import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
+import { getPrivatePayload } from '../../adapters/geth/chain.ts';
+import { tokenCall } from '../../adapters/geth/erc20.ts';
+import { privateDigest } from '../../adapters/geth/private-guard.ts';
 import { digitsOf } from '../../adapters/store/migrations/0035-approval-warnings.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { SimilarReferences } from '../../base/similar-references.ts';
+import { otherAddresses } from '../payees/changed-addresses.ts';
 import type { OutcomeContext, ViewContext } from '../payments/context.ts';
-import { type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
+import { signedBytes, type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
 import { signedOn, termsText } from '../payments/holder.ts';
 import { outcomesOf } from '../payments/outcomes.ts';
 import { holdsReference } from '../payments/references.ts';
@@ -20,6 +26,7 @@ interface Terms extends Payment {
   readonly address: string;
   readonly reference: string;
   readonly isPrivate: boolean;
+  readonly payer: AuditActor | undefined;
 }
 
 interface Candidate {
@@ -33,8 +40,8 @@ const MAX_COMPARED = 50_000;
 const AT_ONCE = 200;
 
 const withReferences = (requests: readonly Examined[]): Terms[] =>
-  requests.flatMap(({ account: { address }, intent: { reference, private: isPrivate }, payment, line }, at) =>
-    payment && reference !== undefined ? { ...payment, at, line, address, reference, isPrivate } : [],
+  requests.flatMap(({ account: { address }, intent: { reference, private: isPrivate }, payment, line, payer }, at) =>
+    payment && reference !== undefined ? { ...payment, at, line, address, reference, isPrivate, payer } : [],
   );
 
 const keyOf = ({ token, recipient, amount }: Terms): string => `${token} ${recipient} ${amount}`;
@@ -61,18 +68,26 @@ export const similarPayments: Detector = async (context, requests) => {
   const doubts = requests.map((): Doubt[] => []);
   const payments = withReferences(requests);
   const limit = Math.min(MAX_PER_TERMS, Math.ceil(MAX_COMPARED / payments.length));
+  const recent = await recentUnrecorded(context.store, payments);
   for (let start = 0; start < payments.length; start += AT_ONCE) {
     const part = payments.slice(start, start + AT_ONCE);
-    const matches = await matchesOf(context.store, part, limit);
+    const matches = (await matchesOf(context.store, part, limit)).map((ids, at) => [
+      ...new Set([...ids, ...(recent.get(part[at]!) ?? [])]),
+    ]);
     const holders = await holdersAmong(context, matches.flat());
-    for (const [index, { at, address, operation }] of part.entries()) {
-      const holder = matches[index]!.flatMap((id) => holders.get(id) ?? []).find(
+    await mapConcurrently(part, async (payment, index) => {
+      const { at, address, operation } = payment;
+      const similar = matches[index]!.flatMap((id) => holders.get(id) ?? []).filter(
         (each) =>
           each.operation === operation &&
           context.accounts.lineage({ address }).some((key) => key.address === each.from),
       );
-      if (holder) doubts[at]!.push(doubtOf(context, holder));
-    }
+      for (const holder of similar) {
+        if (await hasOtherTerms(context, holder, payment)) continue;
+        doubts[at]!.push(doubtOf(context, holder));
+        return;
+      }
+    });
   }
   return doubts;
 };
@@ -104,6 +119,47 @@ async function matchesOf(queries: Queries, payments: readonly Terms[], limit: nu
       .find(payment.reference)
       .map(({ id }) => id),
   );
+}
+
+/**
+ * Returns for each private payment its payer's latest payments with a similar reference and unrecorded terms. No index
+ * finds those whose digits a spreadsheet has changed, as in a date.
+ */
+async function recentUnrecorded(queries: Queries, payments: readonly Terms[]): Promise<Map<Terms, string[]>> {
+  const found = new Map<Terms, string[]>();
+  const privates = payments.filter(({ isPrivate, payer }) => isPrivate && payer !== undefined);
+  const groups = Map.groupBy(privates, ({ payer, token }) => JSON.stringify([payer!.issuer, payer!.subject, token]));
+  for (const own of groups.values()) {
+    const { payer, token } = own[0]!;
+    // Text that Postgres refuses would fail the requests of other users too.
+    const user = [payer!.issuer, payer!.subject].map((text) => text.toWellFormed().replaceAll('\0', ''));
+    const candidates = await queries.query<Candidate>(
+      `SELECT id, reference FROM (SELECT id FROM transactions WHERE issuer = $1 AND subject = $2 ORDER BY created_at DESC LIMIT $3) AS t,
+       LATERAL (SELECT * FROM payments WHERE transaction_id = t.id LIMIT 1) AS p
+       WHERE token = $4 AND reference IS NOT NULL AND (recipient IS NULL OR amount IS NULL)`,
+      [...user, MAX_PER_TERMS + own.length, token],
+    );
+    const index = new SimilarReferences<Candidate>();
+    for (const candidate of candidates) index.add(candidate);
+    for (const payment of own)
+      found.set(
+        payment,
+        index.find(payment.reference).map(({ id }) => id),
+      );
+  }
+  return found;
+}
+
+/** Reads unrecorded terms from the private payload. If no node can supply it, the holder may have the same terms. */
+async function hasOtherTerms(context: Context, holder: Holder, { recipient, amount }: Terms): Promise<boolean> {
+  if (holder.recipient !== undefined && holder.amount !== undefined) return false;
+  const { raw, privateSend } = (await signedBytes(context.store, [holder.id])).get(holder.id)!;
+  if (raw === undefined || privateSend === undefined || context.state === undefined) return false;
+  const reading = getPrivatePayload(context.state.of(privateSend.manager), privateDigest([raw]));
+  const paid = tokenCall(await reading.catch(() => '0x'));
+  if (paid === undefined) return false;
+  const addresses = [recipient, ...(await otherAddresses(context, recipient))];
+  return String(paid.amount) !== amount || !addresses.includes(paid.recipient);
 }
 
 type Holder = TransactionView & { readonly isPaid: boolean };

@@ -24,3 +24,9 @@ export async function changedPayees(
   }
   return doubts;
 }
+
+/** Returns the other addresses that the payee at `address` has had. */
+export async function otherAddresses({ policies }: PayeeContext, address: string): Promise<string[]> {
+  const snapshot = policies?.engine.snapshot();
+  return snapshot === undefined ? [] : policies!.history.payees.otherAddresses(snapshot, address);
+}

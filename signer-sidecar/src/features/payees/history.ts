@@ -60,6 +60,14 @@ export class PayeeHistory {
     return undefined;
   }
 
+  /** Returns the other addresses that the payee at `address` has had. Throws StoreUnavailableError. */
+  async otherAddresses(snapshot: PolicySnapshot, address: string): Promise<string[]> {
+    const name = snapshot.payees.names.get(address);
+    if (name === undefined) return [];
+    await this.#refreshed(snapshot);
+    return this.#addressesOf(name, (other) => other !== address).map((other) => other.address);
+  }
+
   /** Returns every name and address that a stored version declares. */
   async declarations(queries: Queries): Promise<Payee[]> {
     await this.#readVersions(queries);
