@@ -251,7 +251,7 @@ describe.skipIf(!postgresBinaries())(`doubts on ${CHAIN} (Postgres)`, { timeout:
     await declare({}, MOVED);
 
     expect(await both()).toMatchObject(first.map(({ id }) => ({ id, state: 'mined' })));
-    expect(await call(payee)).toMatchObject(doubtful({ reason: 'payee_changed' }));
+    expect(await call(payee)).toMatchObject(doubtful({ reason: 'payee_changed' }, { reason: 'repeated_request' }));
     expect(await rpc('eth_sendTransaction', MOVED)).toMatchObject(doubtful({ reason: 'payee_changed' }));
     await treasury.declare([{ name: 'pay', roles: ['payer'] }], { payees: [{ name: 'Another', address: MOVED }] });
     expect(await both()).toMatchObject(first.map(({ id }) => ({ id, state: 'mined' })));
