@@ -79,7 +79,7 @@ export interface Order extends ValueOf<typeof choices> {
   readonly kind: 'transfer' | 'file' | 'call';
   readonly asset: Asset;
   readonly rows: readonly Row[];
-  /** What each attempt sent and got, for the report of a failure. */
+  /** The request and result of each attempt, for the report of a failure. */
   readonly log: string[];
   /** Whether an attempt left out nothing that the order needs. */
   wasComplete: boolean;

@@ -34,7 +34,7 @@ export interface StoredPayload {
   manager: string;
 }
 
-/** What one Tessera knows about the parties of a payload. Keys are base64. */
+/** The parties of a payload, as far as one Tessera knows them. Keys are base64. */
 export interface PayloadParties {
   /** Whether this Tessera sent the payload. Only then does `others` name every party; otherwise it is the sender. */
   sent: boolean;

@@ -1,4 +1,4 @@
-/** What a private request still shows and answers once its terms are erased (ADR 0087). */
+/** Views and responses of a private request whose terms are erased (ADR 0087). */
 import type { CallView } from '@quorum-operator/common/contracts/call.ts';
 import type { RequestedFile, RowResult } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';

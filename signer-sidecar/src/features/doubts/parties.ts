@@ -44,7 +44,7 @@ export function partyDoubtsOfEach(context: PartyContext, requests: readonly Exam
   });
 }
 
-/** One Tessera. Any of its keys reaches it. */
+/** A Tessera, which any of its keys reaches. */
 interface Party {
   /** The key to name in `privateFor`. */
   readonly key: string;

@@ -4,7 +4,7 @@ import { referenceIn } from '../../adapters/geth/erc20.ts';
 import type { Intent } from '../../base/intent.ts';
 import { tokenTransferOf } from './token-rules.ts';
 
-/** What is recorded of a private transfer: all of its terms, only that it pays with its token, or nothing. */
+/** The recorded part of a private transfer: all of its terms, only that it pays with its token, or nothing. */
 export type Disclosure = 'terms' | 'token' | 'nothing';
 
 /** @returns undefined if the request is no transfer, or a private call that must not be revealed as one */
