@@ -314,12 +314,13 @@ export async function transferResult(
   response: ApprovalResponse | ({ dryRun: true; warnings?: Warning[] | undefined } & TransferFields),
   amountUnits?: ReviewedTransfer['amountUnits'],
 ): Promise<RestResponse> {
+  const { warnings: accepted = [], ...fields } = response;
   const body = {
-    ...response,
+    ...fields,
     ...(await review(context, { ...response, recipient: response.receiver, amountUnits })),
     unit: undefined,
   };
-  body.warnings.unshift(...(response.warnings ?? []));
+  body.warnings.unshift(...accepted);
   if ('dryRun' in response) return { status: 200, body };
   const location = `/v1/${response.state === 'awaiting_approval' ? 'approvals' : 'transactions'}/${response.id}`;
   return { status: response.state === 'mined' ? 200 : 202, body, headers: { location } };
