@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { reference } from '../../base/reference.ts';
-import { referenceIn, tokenCall, tokenCallData } from './erc20.ts';
+import { balanceOf, referenceIn, tokenCall, tokenCallData } from './erc20.ts';
+import { UpstreamRpcError } from './node-errors.ts';
 
 const call = { recipient: `0x${'44'.repeat(20)}`, amount: 7n };
 const PLAIN = tokenCallData(call);
@@ -53,5 +54,19 @@ describe('a reference in calldata', () => {
     }),
   )('is not found in calldata with %s', (_, data) => {
     expect(referenceIn(data)).toBeUndefined();
+  });
+});
+
+it.each([
+  ['execution reverted', 'not_a_token', false],
+  ['invalid opcode: INVALID', 'not_a_token', false],
+  ['stack underflow (0 <=> 1)', 'not_a_token', false],
+  ['header not found', 'node_unavailable', true],
+  ['missing trie node 1f (path )', 'node_unavailable', true],
+  ['execution aborted (timeout = 5s)', 'node_unavailable', true],
+])('reports the error "%s" of a balance read as %s', async (message, reason, retryable) => {
+  const chain = { call: () => Promise.reject(new UpstreamRpcError('eth_call', { code: -32000, message })) };
+  await expect(balanceOf(chain as never, call.recipient, call.recipient)).rejects.toMatchObject({
+    data: { reason, retryable },
   });
 });

@@ -1,7 +1,7 @@
-import { notAToken } from '../../base/errors.ts';
+import { notAToken, upstreamUnavailable } from '../../base/errors.ts';
 import { MAX_REFERENCE_LENGTH, reference as referenceSchema } from '../../base/reference.ts';
 import { type ChainClient, callContract } from './chain.ts';
-import { isStatePruned, UpstreamRpcError } from './node-errors.ts';
+import { isEvmFailure, isStatePruned, UpstreamRpcError } from './node-errors.ts';
 
 const SELECTOR = {
   balanceOf: '0x70a08231',
@@ -123,7 +123,9 @@ async function readAmount(
  */
 export async function balanceOf(chain: ChainClient, token: string, owner: string, block?: number): Promise<bigint> {
   const balance = await readAmount(chain, token, owner, block).catch((error: unknown) => {
-    if (!(error instanceof UpstreamRpcError)) throw error;
+    if (isEvmFailure(error)) return undefined;
+    // The node may be stopping, or lack the block.
+    throw error instanceof UpstreamRpcError ? upstreamUnavailable(error) : error;
   });
   if (balance === undefined) throw notAToken(token, 'balanceOf');
   return balance;

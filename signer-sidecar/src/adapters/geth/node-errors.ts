@@ -31,6 +31,11 @@ export function isStatePruned(error: unknown): boolean {
   return error instanceof Error && /missing trie node|historical state/i.test(error.message);
 }
 
+/** Whether a call failed in the contract's code. Any other error says nothing about the contract. */
+export function isEvmFailure(error: unknown): boolean {
+  return error instanceof UpstreamRpcError && /revert|opcode|jump|gas|stack|EVM|read.only/i.test(error.message);
+}
+
 export function isFailedEstimate(error: unknown): boolean {
   return error instanceof UpstreamRpcError && error.data.method === 'eth_estimateGas';
 }

@@ -1,7 +1,7 @@
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { COIN, isPlainSymbol, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { type ChainClient, callContract } from './chain.ts';
-import { UpstreamRpcError } from './node-errors.ts';
+import { isEvmFailure } from './node-errors.ts';
 import { withNodeTimeout } from './node-timeout.ts';
 
 const SELECTOR = { decimals: '0x313ce567', symbol: '0x95d89b41' } as const;
@@ -43,9 +43,7 @@ async function callGetter(chain: ChainClient, to: string, data: string): Promise
     const result = await callContract(chain, { to, data, gas: GAS });
     return Buffer.from(result.slice(2, 2 + 3 * 64), 'hex');
   } catch (error) {
-    const isEvmFailure =
-      error instanceof UpstreamRpcError && /revert|opcode|jump|gas|stack|EVM|read.only/i.test(error.message);
-    if (isEvmFailure) return Buffer.alloc(0);
+    if (isEvmFailure(error)) return Buffer.alloc(0);
     throw error;
   }
 }
