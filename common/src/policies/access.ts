@@ -1,4 +1,4 @@
-/** Who can use an account that no policy names. See docs/adr/0085-policies-close-what-they-do-not-name.md. */
+/** Access to accounts that no policy names. See docs/adr/0085-policies-close-what-they-do-not-name.md. */
 import type { HsmSigner } from '../api/hsm-signer.ts';
 import { GROUP } from '../base/names.ts';
 

@@ -271,7 +271,7 @@ interface Declared {
   readonly spec: unknown;
 }
 
-/** The annotation tells `kubectl quorum restore` that a user chose `policyDefault: Allow`. */
+/** Marks a chosen `policyDefault: Allow` with the annotation that `kubectl quorum restore` reads. */
 function declaredSigner(signer: HsmSigner): object {
   const written = asWritten(signer);
   const resource = declared(written);
