@@ -548,6 +548,9 @@ spec:
                             minLength: 42
                             maxLength: 42
                             pattern: ^0x[0-9a-fA-F]{40}$
+                      usedElsewhere:
+                        description: Declares that other programs also send transactions with this key. Otherwise such a transaction freezes the account. With this field, a database that has lost payments is not noticed, and can pay them again.
+                        type: boolean
                       succeeds:
                         description: Name of the earlier entry that this key replaces. The keys then share references, daily limits and a freeze, even after the field is removed. A REST transfer that names either key is paid by the newest one that has the funds.
                         type: string

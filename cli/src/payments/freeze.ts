@@ -61,17 +61,16 @@ export const unfreeze: Runnable = command({
   usage: ['ACCOUNT [options]'],
   description: `Resume signing for a frozen account, given by name or address. The command needs your password or session.
 
-A restored database that is behind the chain freezes the account. List the transactions that it lacks with --show-missing first: after the unfreeze, the signer would pay their references again.
+A database that is behind the chain freezes the account. List the transactions that it lacks with --show-missing first: after the unfreeze, the signer would pay their references again.
 
 ${PERMISSIONS}`,
   examples: {
     'Unfreeze the account named default': 'default -n demo-alpha --token-file token.jwt',
-    'List the transactions that a restored database lacks':
-      'default --show-missing -n demo-alpha --token-file token.jwt',
+    'List the transactions that the database lacks': 'default --show-missing -n demo-alpha --token-file token.jwt',
   },
   arguments: '<account>',
   options: {
-    '--show-missing': "Only list the account's transactions that a restored database lacks",
+    '--show-missing': "Only list the account's transactions that the database lacks",
     ...outputOption,
     ...proofOptions,
     ...signerGatewayOptions,
@@ -132,9 +131,9 @@ function renderAccount({ name, address, frozen }: Account): string {
   return `${lines.map(printable).join('\n')}\n${missingHint({ name, frozen })}`;
 }
 
-/** Returns a line for a frozen account whose transactions a restored database lacks, or nothing. */
+/** Returns a line for a frozen account whose transactions the database lacks, or nothing. */
 export function missingHint({ name, frozen }: Pick<Balances['accounts'][number], 'name' | 'frozen'>): string {
   if (frozen?.missingTransactions === undefined) return '';
   const list = `kubectl quorum unfreeze ${name} --show-missing`;
-  return `${printable(`The restored database lacks ${frozen.missingTransactions} of the transactions of account ${name}. List them with: ${list}`)}\n`;
+  return `${printable(`The database lacks ${frozen.missingTransactions} of the transactions of account ${name}. List them with: ${list}`)}\n`;
 }

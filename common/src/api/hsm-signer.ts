@@ -116,6 +116,12 @@ const signerKey = z.strictObject({
     .describe(
       'Use a key that the HSM administrator imported into the token. The operator never generates this key. It must be sensitive, and not extractable unless `token.exportable` is set.',
     ),
+  usedElsewhere: z
+    .boolean()
+    .optional()
+    .describe(
+      'Declares that other programs also send transactions with this key. Otherwise such a transaction freezes the account. With this field, a database that has lost payments is not noticed, and can pay them again.',
+    ),
   succeeds: dnsLabel(NAME_LENGTH)
     .optional()
     .describe(

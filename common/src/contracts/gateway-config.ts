@@ -89,6 +89,7 @@ const signer = z.strictObject({
         imported: z.boolean().optional(),
         /** Whether the imported key may be exportable under a wrapping key. */
         exportable: z.boolean().optional(),
+        usedElsewhere: z.boolean().optional(),
       }),
     )
     .min(1),

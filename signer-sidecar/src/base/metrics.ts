@@ -72,7 +72,7 @@ export class Metrics {
   });
   readonly #foreign = new Counter({
     name: 'quorum_signer_foreign_nonces_total',
-    help: 'Nonces of the account that were used outside this signer. Another program has the key, or the database was restored to an earlier state.',
+    help: 'Used nonces of the account that the records do not explain. Another program has the key, or the database has lost transactions.',
     labelNames: ['account'],
     registers: [this.registry],
   });
@@ -183,7 +183,6 @@ export class Metrics {
       resent: number;
       dropped: number;
       filled: number;
-      foreign: number;
     },
   ): void {
     this.#nonceGap.set({ account }, observed.nonceGap);
@@ -194,6 +193,6 @@ export class Metrics {
     this.#resent.inc({ account }, observed.resent);
     this.#dropped.inc({ account }, observed.dropped);
     this.#filled.inc({ account }, observed.filled);
-    this.foreign(account, observed.foreign);
+    this.foreign(account, 0);
   }
 }

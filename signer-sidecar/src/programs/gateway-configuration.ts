@@ -60,7 +60,13 @@ export class GatewayConfiguration {
       formerPayees: async (queries: Queries) => (await policies?.history.payees.declarations(queries)) ?? [],
     };
     const watch = new ChangeWatch(context, enforcement, log);
-    const keys = accounts.all().map(({ name, address, succeeds, retired }) => ({ name, address, succeeds, retired }));
+    const keys = accounts.all().map(({ name, address, succeeds, retired, usedElsewhere }) => ({
+      name,
+      address,
+      succeeds,
+      retired,
+      usedElsewhere,
+    }));
     watch.report({ part: 'accounts', value: keys, at: configuredAt });
     const file = this.#file;
     file.onLoad = () => {

@@ -53,6 +53,7 @@ export interface GatewaySigner {
     readonly address: string;
     readonly keyId: string;
     readonly succeeds?: string | undefined;
+    readonly usedElsewhere?: boolean | undefined;
     readonly retired?: boolean | undefined;
     readonly imported?: boolean | undefined;
   }[];
@@ -155,13 +156,14 @@ function tesseraConfig(
 function signerConfig(signer: GatewaySigner): NonNullable<GatewayConfigInput['signer']> {
   return {
     name: signer.name,
-    accounts: signer.accounts.map(({ name, address, keyId, succeeds, retired, imported }) => ({
+    accounts: signer.accounts.map(({ name, address, keyId, succeeds, retired, imported, usedElsewhere }) => ({
       name,
       address,
       keyId,
       ...(succeeds ? { succeeds } : {}),
       ...(retired ? { retired } : {}),
       ...(imported ? { imported } : {}),
+      ...(usedElsewhere ? { usedElsewhere } : {}),
       ...(imported && signer.exportable ? { exportable: true } : {}),
     })),
     hsm: {

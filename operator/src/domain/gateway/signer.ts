@@ -47,7 +47,10 @@ export function gatewaySigner(signer: HsmSigner): GatewaySigner {
   const { defaultMinutes, maxMinutes } = signer.spec.sessions;
   return {
     name,
-    accounts,
+    accounts: accounts.map((account) => ({
+      ...account,
+      usedElsewhere: signer.spec.keys.find((key) => key.name === account.name)?.usedElsewhere,
+    })),
     module: moduleSettings(signer),
     tokenLabel: token.label,
     tokenSerial: token.serial,

@@ -1,5 +1,5 @@
 /** Reads a node's transaction pool. The limits are the defaults in GoQuorum's core/tx_pool.go. */
-import type { ChainClient } from './chain.ts';
+import { batchOf, type ChainClient } from './chain.ts';
 
 /** Transactions of one account that a node keeps behind a nonce gap, if it got them from a peer. */
 export const KEPT_BEHIND_GAP = 64;
@@ -27,6 +27,13 @@ type Summaries = Record<string, Record<string, string>>;
 export async function getPool(chain: ChainClient): Promise<PoolContent> {
   const { pending, queued } = (await chain.call('txpool_inspect', [])) as Record<keyof PoolContent, Summaries>;
   return { pending: bySender(pending), queued: bySender(queued) };
+}
+
+/** Returns the account's nonces that wait behind a gap, or none if the node does not show its pool. */
+export async function queuedNonces(chain: ChainClient, address: string): Promise<number[]> {
+  const [pool] = await batchOf<Record<'queued', Summaries>>(chain, 'txpool_inspect', [[]]);
+  if (pool === undefined || pool instanceof Error) return [];
+  return (bySender(pool.queued).get(address) ?? []).map(({ nonce }) => nonce);
 }
 
 function bySender(summaries: Summaries): Map<string, PooledTransaction[]> {

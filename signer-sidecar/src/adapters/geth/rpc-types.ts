@@ -11,6 +11,7 @@ export interface RpcHeader {
   receiptsRoot: string;
   logsBloom: string;
   difficulty: string;
+  totalDifficulty?: string;
   gasLimit: string;
   gasUsed: string;
   timestamp: string;
@@ -67,6 +68,8 @@ export interface RpcPeer {
   id?: string;
   name?: string;
   network?: { localAddress?: string; remoteAddress?: string; inbound?: boolean };
+  /** `difficulty` is the total of the peer's chain. */
+  protocols?: { eth?: { difficulty?: number } };
 }
 
 /** A public transaction to this address runs a private one (QuorumPrivacyPrecompileContractAddress in common/quorum.go). */

@@ -45,6 +45,7 @@ import { step as backfill, sql as backfills } from './migrations/0045-backfills.
 import { sql as privateContracts } from './migrations/0046-private-contracts.ts';
 import { sql as acceptedDoubts } from './migrations/0047-accepted-doubts.ts';
 import { sql as privateTerms } from './migrations/0048-private-terms.ts';
+import { sql as comparedNonces } from './migrations/0049-compared-nonces.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -106,6 +107,7 @@ const migrations: Migration[] = [
   { version: 46, name: 'private-contracts', sql: privateContracts },
   { version: 47, name: 'accepted-doubts', sql: acceptedDoubts },
   { version: 48, name: 'private-terms', sql: privateTerms },
+  { version: 49, name: 'compared-nonces', sql: comparedNonces },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -14,6 +14,13 @@ export const upstreamUnavailable = (cause: unknown) =>
     { httpStatus: 502, cause },
   );
 
+export const nodeLagging = () =>
+  unavailable(
+    'node_unavailable',
+    'the node may lack blocks, so the signer cannot check that its database has all payments; nothing was sent',
+    'Retry. If the error persists, check that the node has peers and that the chain advances (kubectl quorum status).',
+  );
+
 export const privateStateUnavailable = (tessera: string, cause: unknown) =>
   unavailable(
     'private_state_unavailable',

@@ -19,6 +19,8 @@ export interface Account {
   imported?: boolean;
   /** The imported key may be exportable under a wrapping key. */
   exportable?: boolean;
+  /** Other programs sign with its key, so a nonce that the records do not explain does not freeze it. */
+  usedElsewhere?: boolean;
 }
 
 export class Accounts {
@@ -26,7 +28,7 @@ export class Accounts {
   #rotated: readonly RotatedKey[] = [];
 
   constructor(accounts: SignerConfig['accounts']) {
-    const list = accounts.map(({ name, address, keyId, succeeds, retired, imported, exportable }) => {
+    const list = accounts.map(({ name, address, keyId, succeeds, retired, imported, exportable, usedElsewhere }) => {
       return {
         name,
         address: address.toLowerCase(),
@@ -35,6 +37,7 @@ export class Accounts {
         ...(retired ? { retired } : {}),
         ...(imported ? { imported } : {}),
         ...(exportable ? { exportable } : {}),
+        ...(usedElsewhere ? { usedElsewhere } : {}),
       };
     });
     this.#byAddress = new Map(list.map((account) => [account.address, account]));

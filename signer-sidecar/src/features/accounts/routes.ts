@@ -14,7 +14,7 @@ export const accountSchema = z.strictObject({
       missingTransactions: z
         .int()
         .optional()
-        .meta({ description: "Number of the account's transactions that a restored database lacks." }),
+        .meta({ description: "Number of the account's transactions that the database lacks." }),
     })
     .optional()
     .meta({ description: 'Set while the account is frozen. Also absent if the database is unavailable.' }),

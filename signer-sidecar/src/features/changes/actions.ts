@@ -50,7 +50,7 @@ const unfreeze: Rule<{ reason?: string }> = async (transaction, { params, body }
         warnings.push({ group: 'frozen_again', text });
       }
       if (freeze.missingTransactions) {
-        const text = `The restored database lacks ${freeze.missingTransactions} of the account's transactions. Their references can be paid again.`;
+        const text = `The database lacks ${freeze.missingTransactions} of the account's transactions. Their references can be paid again.`;
         warnings.push({ group: 'may_pay_twice', text });
       }
       return sentence(`Unfreeze account ${keys.join(', ')}.`, contentKey('unfreeze', freeze.since), warnings, [

@@ -90,6 +90,8 @@ describe('with the quorum on', () => {
     [{}, { succeeds: 'other' }, false],
     [{ succeeds: 'other' }, {}, true],
     [{ retired: true }, {}, false],
+    [{}, { usedElsewhere: true }, false],
+    [{ usedElsewhere: true }, {}, true],
   ])('an account that was confirmed as %j and is declared as %j may sign: %s', (confirmed, declared, result) => {
     const account = { name: 'treasury', address: PAYEE };
     expect(hasAccount({ issuers: {}, accounts: [{ ...account, ...confirmed }] }, { ...account, ...declared })).toBe(

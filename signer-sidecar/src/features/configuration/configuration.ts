@@ -14,7 +14,7 @@ import {
 import type { Account } from '../accounts/accounts.ts';
 import { type MergedPayees, mergePayees } from '../payees/merge.ts';
 
-export type DeclaredAccount = Pick<Account, 'name' | 'address' | 'succeeds' | 'retired'>;
+export type DeclaredAccount = Pick<Account, 'name' | 'address' | 'succeeds' | 'retired' | 'usedElsewhere'>;
 
 export interface Configuration {
   /** The `document` of a policy snapshot, which includes the payees. */
@@ -138,9 +138,10 @@ export function compiledPolicies(configuration: Configuration): PolicySnapshot |
   }
 }
 
-/** Retiring a key or removing its `succeeds` only stops payments, so neither waits for a confirmation. */
+/** Retiring a key, or removing its `succeeds` or `usedElsewhere`, only stops payments, and does not wait for a confirmation. */
 export function hasAccount({ accounts = [] }: Configuration, account: DeclaredAccount): boolean {
   const known = accounts.find(({ name, address }) => name === account.name && address === account.address);
   if (known === undefined || (known.retired && !account.retired)) return false;
+  if (account.usedElsewhere && !known.usedElsewhere) return false;
   return account.succeeds === undefined || account.succeeds === known.succeeds;
 }

@@ -92,6 +92,8 @@ function classify(difference: Difference, before: Configuration, after: Configur
     return ['new_permission', 'Users who may pay can then propose payees, which need no edit of the resources.'];
   if (group === 'accounts' && (field === 'address' || field === 'succeeds'))
     return ['account_changed', 'Another key then pays under this account.'];
+  if (group === 'accounts' && field === 'usedElsewhere' && difference.after !== undefined)
+    return ['account_changed', 'A database that has lost payments can then pay them again.'];
   if (group !== 'issuers') return [group];
   if (field !== undefined && field !== 'keys' && field !== 'source of keys')
     return ['issuer_changed', 'This decides who can sign in, as which user, and with which roles and scopes.'];

@@ -61,7 +61,8 @@ async function account(next?: number) {
   const address = wallet.address.toLowerCase();
   await chain.rpc('anvil_setBalance', [address, '0xffff']);
   await store.query("INSERT INTO accounts VALUES ($1, $1, '01', 1, 'a', 'b')", [address]);
-  if (next !== undefined) await store.query('INSERT INTO nonces VALUES ($1, $2)', [address, next]);
+  if (next !== undefined)
+    await store.query('INSERT INTO nonces (address, next, compared) VALUES ($1, $2, $2)', [address, next]);
   const sign = (nonce: number, value: number) =>
     wallet.signTransaction({ type: 0, chainId: CHAIN_ID, to: PAYEE, gasLimit: 21_000, gasPrice: 0, nonce, value });
   return {

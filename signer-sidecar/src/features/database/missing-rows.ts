@@ -1,4 +1,4 @@
-/** SQL for the transactions that the chain has and a restored database lacks. */
+/** SQL for the transactions that the chain has and the database lacks. */
 import type { Queries } from '../../adapters/store/store.ts';
 
 export interface MissingNonces {
@@ -11,40 +11,57 @@ export interface MissingNonces {
   readonly block: number | null;
 }
 
-/**
- * Lists each account with its lowest nonce that a later transaction may have taken, and that is not reported as missing
- * already. The nonce of an open or failed transaction is used again unless a higher one is mined.
- */
-export function unsettledAccounts(queries: Queries): Promise<{ address: string; keyId: string; first: number }[]> {
-  return queries.query(
-    `SELECT a.address, key_id AS "keyId", greatest(m.next, least(coalesce(n.next, 0),
-       (SELECT min(nonce) FROM transactions t WHERE t.address = a.address AND status IN ('signed', 'sent')),
-       (SELECT min(nonce) FROM transactions t WHERE t.address = a.address AND status = 'failed' AND nonce > (
-         SELECT coalesce(max(nonce), -1) FROM transactions WHERE address = a.address AND status = 'mined'))))::float8 AS first
-     FROM accounts a LEFT JOIN nonces n USING (address) LEFT JOIN missing_nonces m USING (address) ORDER BY 1`,
-  );
+export function registeredAccounts(queries: Queries): Promise<{ address: string; keyId: string }[]> {
+  return queries.query('SELECT address, key_id AS "keyId" FROM accounts ORDER BY 1');
 }
 
-/** Lists the account's signed transactions with a nonce from `first` up to (not including) `next`, whatever their status. */
+export interface ComparisonScope {
+  /** Where an account's first comparison begins. */
+  readonly start: number;
+  /** Includes the nonces of open and failed transactions, which are used again unless a higher one is mined. */
+  readonly withOpen?: boolean;
+  /** A further nonce to include. */
+  readonly from?: number | undefined;
+}
+
+/** Returns the account's lowest nonce that must be compared with the chain, and that is not reported as missing already. */
+export async function firstUncompared(
+  queries: Queries,
+  address: string,
+  { start, withOpen, from }: ComparisonScope,
+): Promise<number> {
+  const open = `, (SELECT min(nonce) FROM transactions WHERE address = $1 AND status IN ('signed', 'sent')),
+    (SELECT min(nonce) FROM transactions WHERE address = $1 AND status = 'failed' AND nonce > (
+      SELECT coalesce(max(nonce), -1) FROM transactions WHERE address = $1 AND status = 'mined'))`;
+  const [row] = await queries.query<{ first: number }>(
+    `SELECT greatest((SELECT next FROM missing_nonces WHERE address = $1), least(
+       coalesce((SELECT compared FROM nonces WHERE address = $1), $2), $3::bigint${withOpen ? open : ''}))::float8 AS first`,
+    [address, start, from ?? null],
+  );
+  return row!.first;
+}
+
+/**
+ * Lists the account's signatures with a nonce from `first` up to (not including) `next`, whatever their status.
+ * A `trusted` one explains its nonce even if no node knows its hash.
+ */
 export function recordsBetween(
   queries: Queries,
   address: string,
   first: number,
   next: number,
-): Promise<{ nonce: number; hash: string; mined: boolean }[]> {
+): Promise<{ nonce: number; hash: string; trusted: boolean }[]> {
   // One part per partial index.
   const parts = [
-    "transactions WHERE status IN ('signed', 'sent', 'mined') AND",
-    "transactions WHERE status IN ('failed', 'replaced') AND",
-    'signed_transfers WHERE',
-  ].map(
-    (source) =>
-      `SELECT nonce::float8 AS nonce, hash, status = 'mined' AS mined FROM ${source} address = $1 AND nonce >= $2 AND nonce < $3`,
-  );
+    "status = 'mined' AS trusted FROM transactions WHERE status IN ('signed', 'sent', 'mined') AND",
+    "false FROM transactions WHERE status IN ('failed', 'replaced') AND",
+    "status = 'mined' FROM signed_transfers WHERE",
+    'hash IS NULL FROM signed_nonces WHERE',
+  ].map((source) => `SELECT nonce::float8 AS nonce, hash, ${source} address = $1 AND nonce >= $2 AND nonce < $3`);
   return queries.query(parts.join(' UNION ALL '), [address, first, next]);
 }
 
-/** Extends the range of an earlier restore, whose transactions are still missing. */
+/** Extends an earlier range, whose transactions are still missing. */
 export async function recordMissing(queries: Queries, missing: MissingNonces): Promise<void> {
   const { address, first, next, count, block } = missing;
   await queries.query(
@@ -66,7 +83,8 @@ export function readMissing(queries: Queries, addresses: readonly string[]): Pro
 export async function knownHashes(queries: Queries, hashes: readonly string[]): Promise<Set<string>> {
   const rows = await queries.query<{ hash: string }>(
     `SELECT hash FROM transactions WHERE hash = ANY ($1::text[])
-     UNION ALL SELECT hash FROM signed_transfers WHERE hash = ANY ($1::text[])`,
+     UNION ALL SELECT hash FROM signed_transfers WHERE hash = ANY ($1::text[])
+     UNION ALL SELECT hash FROM signed_hashes WHERE hash = ANY ($1::text[])`,
     [hashes],
   );
   return new Set(rows.map(({ hash }) => hash));

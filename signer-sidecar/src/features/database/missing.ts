@@ -1,4 +1,4 @@
-/** Lists the transactions that a restored database lacks. It reads only blocks, so the node needs no old state. */
+/** Lists the transactions that the database lacks. It reads only blocks, so the node needs no old state. */
 import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
 import { z } from 'zod';
 import { type ChainClient, getBlockNumber, getBlocks, getNonce, oneNode } from '../../adapters/geth/chain.ts';

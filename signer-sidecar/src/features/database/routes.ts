@@ -29,7 +29,7 @@ export function databaseRoutes({
       method: 'GET',
       path: '/v1/accounts/{account}/missing-transactions',
       scope: ADMIN_SCOPE,
-      summary: "Lists the account's transactions that the chain has and a restored database lacks.",
+      summary: "Lists the account's transactions that the chain has and the database lacks.",
       params: accountParams,
       query: missingQuery,
       responses: { 200: { description: 'One page of transactions.', body: missingPage } },

@@ -60,7 +60,7 @@ export async function markAccepted(queries: Queries, replaces: string | undefine
 /** Requires a comparison with the chain, unless the database has never been used. */
 export async function markUncompared(queries: Queries): Promise<void> {
   await queries.query(
-    'UPDATE database_identity SET compared = false WHERE EXISTS (SELECT FROM organizations) OR EXISTS (SELECT FROM nonces)',
+    'UPDATE database_identity SET compared = false WHERE EXISTS (SELECT FROM organizations) OR EXISTS (SELECT FROM transactions)',
   );
 }
 

@@ -14,6 +14,7 @@ export class Freezes {
   readonly #store: Store;
   readonly #assertMaySign: ((account: Account) => void) | undefined;
   #latest: { at: number; frozen: ReadonlyMap<string, Freeze> } = { at: Number.NEGATIVE_INFINITY, frozen: new Map() };
+  #expiredAt = Number.NEGATIVE_INFINITY;
   /** The running read outside a transaction. Concurrent requests wait for it instead of each sending a query. */
   #sharedRead: Promise<unknown> | undefined;
 
@@ -47,7 +48,8 @@ export class Freezes {
   }
 
   #hasLease(address: string): boolean {
-    return performance.now() - this.#latest.at < LEASE_MS && !this.#latest.frozen.has(address);
+    const { at, frozen } = this.#latest;
+    return at >= this.#expiredAt && performance.now() - at < LEASE_MS && !frozen.has(address);
   }
 
   async #readShared(): Promise<ReadonlyMap<string, Freeze>> {
@@ -65,6 +67,11 @@ export class Freezes {
     const frozen = await readFreezes(queries);
     if (at > this.#latest.at) this.#latest = { at, frozen };
     return frozen;
+  }
+
+  /** Makes the next check read the database. */
+  expireLease(): void {
+    this.#expiredAt = performance.now();
   }
 
   /** Waits until a committed freeze is in force at every gateway. The second lease is a margin for clock rates. */

@@ -8,7 +8,7 @@ export interface Freeze {
   readonly since: string;
   readonly by: AuditActor;
   readonly reason?: string | undefined;
-  /** Number of the account's transactions that a restored database lacks. */
+  /** Number of the account's transactions that the database lacks. */
   readonly missingTransactions?: number | undefined;
   /** Set by `withLaterFreezes`, if there are any. */
   readonly later?: Freeze[] | undefined;

@@ -75,19 +75,26 @@ export async function checkOut(queries: Queries, name: string): Promise<void> {
   await queries.query('DELETE FROM gateways WHERE name = $1', [name]);
 }
 
-/** Like `lockNonce`, but also returns the server's identity and whether a gateway has yet to check it. */
-export async function lockNonceOnServer(
-  queries: Queries,
-  address: string,
-  seed: number,
-): Promise<{ next: number; server: string; unchecked: boolean }> {
-  const [row] = await queries.query<{ next: string | number; server: string; unchecked: boolean }>(
-    `SELECT next, ${SERVER} AS server, EXISTS (SELECT 1 FROM gateways WHERE server <> ${SERVER}) AS unchecked
-     FROM nonces WHERE address = $1 FOR UPDATE`,
-    [address],
-    'nonces-lock-on-server',
-  );
-  if (row !== undefined) return { ...row, next: Number(row.next) };
+export interface NonceRow {
+  readonly next: number;
+  /** Every lower nonce is explained by the records, or reported as missing. Null until the first comparison. */
+  readonly compared: number | null;
+  readonly server: string;
+  /** Whether a gateway has yet to check the server. */
+  readonly unchecked: boolean;
+}
+
+const NONCE_ROW = `SELECT next::float8 AS next, compared::float8 AS compared, ${SERVER} AS server,
+  EXISTS (SELECT 1 FROM gateways WHERE server <> ${SERVER}) AS unchecked FROM nonces WHERE address = $1`;
+
+export async function readNonceRow(queries: Queries, address: string): Promise<NonceRow | undefined> {
+  return (await queries.query<NonceRow>(NONCE_ROW, [address], 'nonces-read-on-server'))[0];
+}
+
+/** Like `lockNonce`, but returns the whole row. */
+export async function lockNonceOnServer(queries: Queries, address: string, seed: number): Promise<NonceRow> {
+  const [row] = await queries.query<NonceRow>(`${NONCE_ROW} FOR UPDATE`, [address], 'nonces-lock-on-server');
+  if (row !== undefined) return row;
   await lockNonce(queries, address, seed);
   return lockNonceOnServer(queries, address, seed);
 }

@@ -13,12 +13,14 @@ import type { ChainClient, UpstreamResponse } from '../../adapters/geth/chain.ts
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { PostgresStore } from '../../adapters/store/postgres.ts';
 import { CommitUnknownError, type Store } from '../../adapters/store/store.ts';
-import { AccountBoundElsewhereError, Accounts, bindAccounts } from '../accounts/accounts.ts';
+import { type Account, AccountBoundElsewhereError, Accounts, bindAccounts } from '../accounts/accounts.ts';
 import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, transactionPurpose } from '../audit/entry.ts';
 import { AuditLog } from '../audit/log.ts';
+import { Freezes } from '../freezes/freezes.ts';
 import { LedgerStore, OtherChainError } from '../ledger/store.ts';
 import { Allocation } from './allocation.ts';
+import { NonceComparison } from './comparison.ts';
 import type { NonceRequest } from './nonce-batch.ts';
 import { NonceAllocator } from './nonces.ts';
 
@@ -39,8 +41,11 @@ class CountingChain implements ChainClient {
   async call(): Promise<unknown> {
     return `0x${this.count.toString(16)}`;
   }
-  async batch(): Promise<UpstreamResponse[]> {
-    return [];
+  async batch(calls: { method: string }[]): Promise<UpstreamResponse[]> {
+    const result = await this.call();
+    return calls.map(({ method }) =>
+      method.startsWith('eth_getTransaction') ? { result } : { error: { code: -32601, message: 'no such method' } },
+    );
   }
 }
 
@@ -63,10 +68,25 @@ const request = (hsm: MemoryHsm, changes: Partial<NonceRequest> = {}): NonceRequ
   ...changes,
 });
 
-const allocatorAt = (store: Store, chain: ChainClient, node: string) =>
-  new NonceAllocator(store, chain, new AuditLog({ store, node, organization: 'alpha' }), log);
+const keys = new Map<string, Account>();
 
-async function bound(store: Store, hsm: MemoryHsm): Promise<void> {
+function allocatorAt(store: Store, chain: ChainClient, node: string, onForeign?: (_: string, count: number) => void) {
+  const audit = new AuditLog({ store, node, organization: 'alpha' });
+  const accounts = { all: () => [...keys.values()], lineage: () => [] };
+  const comparison = new NonceComparison({
+    store,
+    chain,
+    audit,
+    accounts,
+    freezes: new Freezes(store),
+    log,
+    onForeign,
+  });
+  return new NonceAllocator(store, chain, audit, log, comparison);
+}
+
+async function bound(store: Store, hsm: MemoryHsm, declared: object = {}): Promise<void> {
+  keys.set(hsm.account.address, { ...hsm.account, ...declared });
   await store.whenReady();
   const accounts = new Accounts([{ name: 'default', address: hsm.account.address, keyId: hsm.account.keyId }]);
   await bindAccounts(store, accounts, chainConfig);
@@ -196,15 +216,12 @@ function behaviour(open: () => Store): void {
     expect(calls).toBe(5);
   });
 
-  test('seeds the nonce from the chain and skips nonces used by another sender', async () => {
+  test('seeds the nonce of an imported key from the chain, and skips nonces that are used elsewhere', async () => {
     const hsm = newHsm();
-    await bound(store, hsm);
+    await bound(store, hsm, { imported: true, usedElsewhere: true });
     chain.count = 7;
     const foreign: number[] = [];
-    const newAllocator = () => {
-      const audit = new AuditLog({ store, node: 'n1', organization: 'alpha' });
-      return new NonceAllocator(store, chain, audit, log, (_, count) => foreign.push(count));
-    };
+    const newAllocator = () => allocatorAt(store, chain, 'n1', (_, count) => foreign.push(count));
     expect((await newAllocator().allocate(hsm.account.address, request(hsm))).nonce).toBe(7);
     expect(foreign).toEqual([]);
     chain.count = 20;
@@ -362,11 +379,12 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
     await store.close();
   });
 
-  test("waits for an unconfirmed COMMIT that completes late, also for an account's first transaction", async () => {
+  test('waits for an unconfirmed COMMIT that completes late', async () => {
     const hsm = newHsm();
     const store = open();
     await bound(store, hsm);
     let late: Promise<unknown> | undefined;
+    let isCompared = false;
     const losing: Store = {
       kind: 'postgres',
       query: (...calls) => store.query(...calls),
@@ -375,7 +393,7 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
       whenReady: () => store.whenReady(),
       close: () => store.close(),
       transaction: async (work) => {
-        if (late !== undefined) return store.transaction(work);
+        if (late !== undefined || !isCompared) return store.transaction(work);
         const done = Promise.withResolvers<void>();
         late = store.transaction(async (queries) => {
           await work(queries);
@@ -386,10 +404,10 @@ describe.skipIf(postgresBinaries() === undefined)('Postgres', () => {
         throw new CommitUnknownError('the connection was lost at COMMIT');
       },
     };
-    const { nonce, fresh } = await allocatorAt(losing, new CountingChain(), 'losing').allocate(
-      hsm.account.address,
-      request(hsm),
-    );
+    const allocator = allocatorAt(losing, new CountingChain(), 'losing');
+    await allocator.compareIfDue(hsm.account.address);
+    isCompared = true;
+    const { nonce, fresh } = await allocator.allocate(hsm.account.address, request(hsm));
     expect([nonce, fresh]).toEqual([0, true]);
     await late;
     expect(await nonces(store, hsm)).toEqual([0]);

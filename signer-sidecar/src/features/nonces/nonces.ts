@@ -17,8 +17,9 @@ import type { AuditLog } from '../audit/log.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import { insertTransactions, type NewTransaction, type StoredTransaction } from '../transactions/rows.ts';
 import { claimKeys, releaseKeys } from './claim-keys.ts';
+import type { NonceComparison, NonceState } from './comparison.ts';
 import type { FailoverRecovery } from './failover.ts';
-import { lockNonceOnServer } from './failover-rows.ts';
+import { lockNonceOnServer, readNonceRow } from './failover-rows.ts';
 import { LockedAccount } from './locked.ts';
 import {
   type Decision,
@@ -30,7 +31,7 @@ import {
   repeated,
   signInOrder,
 } from './nonce-batch.ts';
-import { countKnown, readNextNonce, setNextNonce } from './rows.ts';
+import { readNextNonce, setNextNonce } from './rows.ts';
 
 const MAX_BATCH = 64;
 const COMMIT_LOOKUP_MS = 8_000;
@@ -45,20 +46,12 @@ interface Queue {
   last?: Promise<unknown>;
   floor?: (() => Promise<number>) | undefined;
   readonly mined: () => Promise<number>;
+  readonly compared: () => Promise<void>;
 }
 
-interface Lock {
-  /** The next nonce according to the database, and the lowest unused nonce on the chain. */
-  readonly next: number;
-  readonly floor: number;
-  readonly server: string;
-}
-
-interface Decided extends Lock {
+interface Decided extends NonceState {
   readonly decisions: Map<QueuedRequest, Decision>;
   readonly rows: NewTransaction[];
-  /** Number of nonces used on the chain but unknown to the database. */
-  readonly foreign: number;
 }
 
 export class NonceAllocator {
@@ -66,25 +59,22 @@ export class NonceAllocator {
   readonly #chain: ChainClient;
   readonly #audit: AuditLog;
   readonly #log: Logger;
-  readonly #onForeign: (address: string, count: number) => void;
+  readonly #comparison: NonceComparison;
   readonly #recovery: FailoverRecovery | undefined;
   readonly #hangLimit = new HangLimit();
   readonly #queues = new Map<string, Queue>();
 
-  /**
-   * @param onForeign called with the number of nonces used on the chain but unknown to the database
-   * @param recovery absent for the embedded database, which has no failover
-   */
+  /** @param recovery absent for the embedded database, which has no failover */
   constructor(
     store: Store,
     chain: ChainClient,
     audit: AuditLog,
     log: Logger,
-    onForeign: (address: string, count: number) => void = () => undefined,
+    comparison: NonceComparison,
     recovery?: FailoverRecovery,
   ) {
     this.#recovery = recovery;
-    this.#onForeign = onForeign;
+    this.#comparison = comparison;
     this.#store = store;
     this.#chain = chain;
     this.#audit = audit;
@@ -121,16 +111,29 @@ export class NonceAllocator {
     return this.#queue(address).mined();
   }
 
-  /** Reports a nonce that another sender has taken, and drops the cached chain nonce. */
-  lostNonce(address: string): void {
-    this.#onForeign(address, 1);
+  /** Freezes the account if the chain has a nonce that the records do not explain. Takes no lock unless it may have. */
+  async compareIfDue(address: string): Promise<void> {
+    const floor = await this.#floor(address, this.#queue(address));
+    const row = await readNonceRow(this.#store, address);
+    if (row === undefined || this.#comparison.isDue(address, { ...row, floor }))
+      await this.#locked(address, async () => ({}));
+  }
+
+  /** Freezes the account if an unexplained transaction took `nonce`. Call it before the nonce's own transaction is closed. */
+  async compareTaken(address: string, nonce: number): Promise<void> {
     this.#queue(address).floor = undefined;
+    await this.#comparison.compare(address, await this.#onCheckedServer(address, async (_, lock) => lock), nonce);
   }
 
   #queue(address: string): Queue {
     const known = this.#queues.get(address);
     if (known !== undefined) return known;
-    const queue: Queue = { waiting: [], running: false, mined: cached(() => getNonce(this.#chain, address)) };
+    const queue: Queue = {
+      waiting: [],
+      running: false,
+      mined: cached(() => getNonce(this.#chain, address)),
+      compared: cached(() => this.compareIfDue(address)),
+    };
     this.#queues.set(address, queue);
     return queue;
   }
@@ -158,12 +161,12 @@ export class NonceAllocator {
     let decided: Decided | undefined;
     let decisions: Map<QueuedRequest, Decision>;
     try {
-      const { rows, server, foreign, ...rest } = await this.#locked(address, async (queries, lock) => {
+      for (const key of this.#comparison.otherKeys(address)) await this.#queue(key).compared();
+      const { rows, server, ...rest } = await this.#locked(address, async (queries, lock) => {
         decided = await this.#decide(queries, address, batch, lock);
         return decided;
       });
       this.#recovery?.remember({ rows, server, confirmed: true });
-      if (foreign > 0) this.#foreign(address, foreign);
       decisions = rest.decisions;
     } catch (error) {
       if (!(error instanceof CommitUnknownError)) throw databaseError(error);
@@ -179,19 +182,34 @@ export class NonceAllocator {
     }
   }
 
-  /** Runs `work` in a transaction that has the account's lock, on a server that every gateway has checked for lost transactions. */
+  /** Like `#onCheckedServer`, once the account has been compared with the chain. The comparison may have frozen it. */
   async #locked<T extends object>(
     address: string,
-    work: (queries: Transaction, lock: Lock) => Promise<T>,
+    work: (queries: Transaction, lock: NonceState) => Promise<T>,
+  ): Promise<T> {
+    for (let last: { floor: number; through: number } | undefined; ; ) {
+      const workUnlessDue = async (queries: Transaction, lock: NonceState) =>
+        this.#comparison.isDue(address, lock, last?.through) ? { due: lock } : { result: await work(queries, lock) };
+      const outcome = await this.#onCheckedServer(address, workUnlessDue, last?.floor);
+      if (outcome.due === undefined) return outcome.result;
+      const floor = await this.#comparison.compare(address, outcome.due);
+      last = { floor, through: Math.max(floor, outcome.due.next) };
+    }
+  }
+
+  /** Runs `work` in a transaction that has the account's lock, on a server that every gateway has checked for lost transactions. */
+  async #onCheckedServer<T extends object>(
+    address: string,
+    work: (queries: Transaction, lock: NonceState) => Promise<T>,
     knownFloor?: number,
   ): Promise<T> {
     const deadline = performance.now() + RECOVERY_WAIT_MS;
     for (let attempt = 1; ; attempt += 1) {
       const floor = knownFloor ?? (await this.#floor(address, this.#queue(address)));
       const result = await this.#store.transaction(async (queries) => {
-        const { next, server, unchecked } = await lockNonceOnServer(queries, address, floor);
-        if (this.#recovery !== undefined && (unchecked || !this.#recovery.hasChecked(server))) return undefined;
-        return work(queries, { next, floor, server });
+        const row = await lockNonceOnServer(queries, address, floor);
+        if (this.#recovery !== undefined && (row.unchecked || !this.#recovery.hasChecked(row.server))) return undefined;
+        return work(queries, { ...row, floor });
       });
       if (result !== undefined) return result;
       if (attempt > 1) {
@@ -204,11 +222,10 @@ export class NonceAllocator {
     }
   }
 
-  async #decide(queries: Transaction, address: string, batch: QueuedRequest[], lock: Lock): Promise<Decided> {
+  async #decide(queries: Transaction, address: string, batch: QueuedRequest[], lock: NonceState): Promise<Decided> {
     await lockLineage(queries, address);
     const { next, floor } = lock;
     const first = Math.max(next, floor);
-    const foreign = floor > next ? floor - next - (await countKnown(queries, address, next, floor)) : 0;
     const { decisions, repeats } = await claimKeys(queries, batch);
     const fresh = batch.filter((waiting) => !decisions.has(waiting) && !repeats.has(waiting));
     const account = new LockedAccount(queries, address);
@@ -231,13 +248,7 @@ export class NonceAllocator {
       decisions.set(waiting, { stored: { id: waiting.id, nonce, ...transaction, privateSend, fresh: true } });
     }
     for (const [waiting, id] of repeats) decisions.set(waiting, await repeated(queries, id, decisions, batch));
-    return { ...lock, decisions, foreign, rows };
-  }
-
-  #foreign(address: string, count: number): void {
-    const text = 'another sender is using this account: it has used nonces that are not in the database';
-    this.#log.error({ account: address, count }, text);
-    this.#onForeign(address, count);
+    return { ...lock, decisions, rows };
   }
 
   #row(address: string, waiting: QueuedRequest, nonce: number, transaction: SignedTransaction): NewTransaction {
@@ -272,7 +283,7 @@ export class NonceAllocator {
     const deadline = performance.now() + COMMIT_LOOKUP_MS;
     while (performance.now() < deadline) {
       try {
-        const found = await this.#locked(address, (queries) => lookUp(queries, batch, cause), floor);
+        const found = await this.#onCheckedServer(address, (queries) => lookUp(queries, batch, cause), floor);
         recent.confirmed = [...found.values()].some((decision) => 'stored' in decision);
         return found;
       } catch (error) {

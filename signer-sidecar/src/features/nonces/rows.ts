@@ -24,7 +24,12 @@ export async function readNextNonce(queries: Queries, address: string): Promise<
 }
 
 export async function setNextNonce(queries: Queries, address: string, next: number): Promise<void> {
-  await queries.query('UPDATE nonces SET next = $2 WHERE address = $1', [address, next], 'nonces-set');
+  await queries.query('UPDATE nonces SET next = $2, compared = $2 WHERE address = $1', [address, next], 'nonces-set');
+}
+
+export async function setCompared(queries: Queries, address: string, compared: number): Promise<void> {
+  const sql = 'UPDATE nonces SET compared = $2 WHERE address = $1 AND compared IS DISTINCT FROM $2';
+  await queries.query(sql, [address, compared]);
 }
 
 /** Counts the nonces in [`from`, `to`) that have a stored transaction of any status. */
@@ -93,7 +98,8 @@ export async function releaseNonce(
     const next = await lockNonce(queries, account.address, floor);
     if (!(await endTransaction(queries, refused.id, 'failed', reason, isAlone))) return false;
     const free = await nonceAfterUsed(queries, account.address, floor, isAlone);
-    if (free < next) await setNextNonce(queries, account.address, free);
+    const sql = 'UPDATE nonces SET next = $2, compared = least(compared, $2) WHERE address = $1';
+    if (free < next) await queries.query(sql, [account.address, free]);
     return true;
   });
 }

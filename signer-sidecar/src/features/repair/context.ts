@@ -6,6 +6,7 @@ import type { Store } from '../../adapters/store/store.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import type { AuditLog } from '../audit/log.ts';
 import type { ChainFactsCache } from '../gas/chain-facts.ts';
+import type { NonceAllocator } from '../nonces/nonces.ts';
 import type { Sender } from '../transactions/sender.ts';
 
 /** The number of open transactions that are read at once. */
@@ -41,6 +42,7 @@ export interface RepairContext extends FillerTools {
   readonly chain: ChainClient;
   readonly privates: PrivateSender | undefined;
   readonly sender: Sender;
+  readonly allocator: NonceAllocator;
   readonly log: Logger;
 }
 

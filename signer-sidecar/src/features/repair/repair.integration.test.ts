@@ -85,7 +85,6 @@ const reported = { dropped: 0, foreign: 0, gap: 0 };
 const callbacks = {
   onReport: (_: unknown, report: RepairReport) => {
     reported.dropped += report.dropped;
-    reported.foreign += report.foreign;
     reported.gap = report.nonceGap;
   },
   onForeign: (_: string, count: number) => {
@@ -107,6 +106,12 @@ beforeEach(async () => {
   signer = start();
   await until(() => signer.status().databaseReady);
 });
+
+async function restartShared(changes: Partial<SignerParts> = {}): Promise<void> {
+  await signer.stop();
+  signer = start({ config: { accounts: [{ ...hsm.account, usedElsewhere: true }] } as never, ...changes });
+  await until(() => signer.status().databaseReady);
+}
 
 const send = (fields: object = {}, key?: string) =>
   signer.handle('eth_sendTransaction', [{ from: hsm.account.address, to: receiver, ...fields }], {
@@ -184,7 +189,8 @@ test('mines later transactions despite refusals in between', async () => {
   await mined(await send());
 });
 
-test('uses the next nonce when another sender took the allocated one', async () => {
+test('uses the next nonce of a shared key when another sender took the allocated one', async () => {
+  await restartShared();
   await mined(await send());
   const body = { type: 0 as const, chainId: CHAIN_ID, gas: 21_000n, to: receiver, value: 0n, data: '0x', gasPrice: 0n };
   const other = await signTransaction(hsm, hsm.account, body, 1);
@@ -245,9 +251,7 @@ test.each(['sent', 'failed', 'replaced'])(
 
 test('reports an error when another sender takes every nonce first', async () => {
   // A checkpoint's signature would run the hook too, with the same nonce.
-  await signer.stop();
-  signer = start({ checkpoints: noCheckpoints });
-  await until(() => signer.status().databaseReady);
+  await restartShared({ checkpoints: noCheckpoints });
   await mined(await send());
   const other = new MemoryHsm(seed);
   const body = { type: 0 as const, chainId: CHAIN_ID, gas: 21_000n, to: receiver, value: 0n, data: '0x', gasPrice: 0n };
@@ -354,7 +358,10 @@ test('a backlog of mined transactions is settled without waiting for the next in
   const backlog = 2_100;
   const { address } = hsm.account;
   await signer.stop();
-  await store.query('INSERT INTO nonces (address, next) VALUES ($1, $2)', [address, backlog]);
+  await store.query(
+    'INSERT INTO nonces (address, next, compared) VALUES ($1, $2, $2) ON CONFLICT (address) DO UPDATE SET next = $2, compared = $2',
+    [address, backlog],
+  );
   await store.query(
     `INSERT INTO transactions (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node)
      SELECT gen_random_uuid(), $1, n, 'sent', 'request', '', '0x', '0x' || n, '', '', '' FROM generate_series(0, $2::int - 1) AS n`,

@@ -39,8 +39,6 @@ export interface RepairReport extends Resent {
   /** Whether validators seal blocks with room, but without the node's transaction with `pendingNonce`. */
   isStranded?: boolean;
   filled: number;
-  /** Number of nonces used by another sender. */
-  foreign: number;
 }
 
 /** Further work for each account in each pass, by its name in the log. */
@@ -132,22 +130,25 @@ export class Repair {
 
   /** Each step runs even if an earlier one failed: filling a gap needs the HSM, but resending does not. */
   async repairAccount(account: Account): Promise<RepairReport> {
+    // A database that is behind the chain may have open transactions that were cancelled or paid again since.
+    const isCompared = await this.#attempt(account, 'comparing nonces with the chain', () =>
+      this.#context.allocator.compareIfDue(account.address).then(() => true as const),
+    );
     const { next, open } = await openTransactions(this.#context.store, account.address, PASS_SIZE);
     if (next === undefined) {
-      return { open: 0, mined: 0, nonceGap: 0, oldestSeconds: 0, resent: 0, dropped: 0, filled: 0, foreign: 0 };
+      return { open: 0, mined: 0, nonceGap: 0, oldestSeconds: 0, resent: 0, dropped: 0, filled: 0 };
     }
     const node = oneNode(this.#context.chain);
     const latest = await getNonce(node, account.address);
     const pass: Pass = { ...this.#context, options: this.#options, account, node, latest };
     const used = open.filter(({ nonce }) => nonce < latest);
     const waiting = open.filter(({ nonce }) => nonce >= latest);
-    let foreign = 0;
-    const mined = await this.#attempt(account, 'fetching receipts', () =>
-      this.#usedNonces.settle(pass, used, () => foreign++),
-    );
+    const mined = await this.#attempt(account, 'fetching receipts', () => this.#usedNonces.settle(pass, used));
     await this.#attempt(account, 'rechecking abandoned transactions', () => recheckAbandoned(pass));
-    const sent = await this.#attempt(account, 'resending transactions', () => resendWindow(pass, open));
-    const filled = await this.#attempt(account, 'filling nonce gaps', () => closeGaps(pass, waiting.length, next));
+    const ifCompared = async <T>(step: string, work: () => Promise<T>) =>
+      isCompared && this.#attempt(account, step, work);
+    const sent = await ifCompared('resending transactions', () => resendWindow(pass, open));
+    const filled = await ifCompared('filling nonce gaps', () => closeGaps(pass, waiting.length, next));
     return {
       open: open.length,
       mined: mined ?? 0,
@@ -158,7 +159,6 @@ export class Repair {
       resent: sent?.resent ?? 0,
       dropped: sent?.dropped ?? 0,
       filled: filled ?? 0,
-      foreign,
     };
   }
 }

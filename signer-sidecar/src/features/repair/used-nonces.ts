@@ -18,17 +18,16 @@ export class UsedNonces {
 
   /**
    * Marks open transactions as mined or replaced.
-   * @param onForeign called for each nonce that another sender has used
    * @returns the number of mined transactions
    */
-  async settle(pass: Pass, used: OpenTransaction[], onForeign: () => void): Promise<number> {
+  async settle(pass: Pass, used: OpenTransaction[]): Promise<number> {
     const { address } = pass.account;
     const receipts = await recordReceipts(pass, used);
     const missing = used.filter((_, index) => receipts[index] === undefined);
     const suspects = this.#suspects.get(address);
-    for (const transaction of missing.filter(({ id }) => suspects?.has(id)).slice(0, SEARCHES_AT_ONCE)) {
-      if (await settleWithoutReceipt(pass, transaction)) onForeign();
-    }
+    const lost = missing.filter(({ id }) => suspects?.has(id)).slice(0, SEARCHES_AT_ONCE);
+    if (lost.length > 0) await pass.allocator.compareTaken(address, lost[0]!.nonce);
+    for (const transaction of lost) await settleWithoutReceipt(pass, transaction);
     this.#suspects.set(address, new Set(missing.map(({ id }) => id)));
     return used.length - missing.length;
   }
@@ -42,8 +41,9 @@ export async function recheckAbandoned(pass: Pass): Promise<void> {
   const receipts = await recordReceipts(pass, failed);
   for (const { nonce, hash } of failed.filter((_, index) => receipts[index] !== undefined))
     log.warn({ account: address, nonce: Number(nonce), hash }, 'an abandoned transaction was mined');
-  for (const row of await uncomparedBelow(store, address, latest, SEARCHES_AT_ONCE))
-    await settleLostNonce(store, node, row);
+  const lost = await uncomparedBelow(store, address, latest, SEARCHES_AT_ONCE);
+  if (lost.length > 0) await pass.allocator.compareTaken(address, lost.at(-1)!.nonce);
+  for (const row of lost) await settleLostNonce(store, node, row);
 }
 
 async function recordReceipts(
@@ -56,17 +56,15 @@ async function recordReceipts(
   return receipts;
 }
 
-/** Returns whether another sender has used the nonce. */
 async function settleWithoutReceipt(
   { store, node, account, options, log }: Pass,
   { id, nonce, hash, purpose, status, ageSeconds }: OpenTransaction,
-): Promise<boolean> {
+): Promise<void> {
   const row = await rowById(store, id);
   // Until a request returns, no other transaction can be meant as its replacement, and the request takes a new nonce.
   const isInRequest = row?.status === 'signed' && status === 'signed' && ageSeconds < options.giveUpSeconds;
-  if (row?.status !== 'signed' && row?.status !== 'sent') return false;
-  if (!(await settleLostNonce(store, node, row, isInRequest))) return false;
+  if (row?.status !== 'signed' && row?.status !== 'sent') return;
+  if (!(await settleLostNonce(store, node, row, isInRequest))) return;
   const fields = { account: account.address, nonce, hash, purpose };
   log.error(fields, 'another sender is using this account: a different transaction has this nonce');
-  return true;
 }

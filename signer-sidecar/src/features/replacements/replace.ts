@@ -105,7 +105,7 @@ export async function replaceTransaction(
   });
 
   // 4. Send and store.
-  await insertSignedHashes(store, [row.hash, signed.hash], row.purpose === 'request' ? id : undefined);
+  await insertSignedHashes(store, row, [row.hash, signed.hash], row.purpose === 'request' ? id : undefined);
   await (cancel ? sendCancellation(context, row, signed, caller) : sendRepriced(context, row, signed));
   const { open } = await openTransactions(store, address, SEARCHED);
   const asked = request.gasPrice ?? facts.gasPrice;

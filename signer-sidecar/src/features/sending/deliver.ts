@@ -67,7 +67,7 @@ async function isReplaced(
     return false;
   }
   log.error(fields, 'another sender used this nonce of the account');
-  allocator.lostNonce(address);
+  await allocator.compareTaken(address, nonce);
   return store.transaction((queries) => endReplaced(queries, id, reason)).catch(throwDatabaseError);
 }
 

@@ -52,7 +52,11 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
     const entry = auditEntry(allowed, account, unsigned.digest, purpose);
     const sign = (hsm: HsmClient) => signUnsigned(hsm, account, unsigned);
     const { raw, hash } = await context.signatures.standalone(account, entry, 'sign-transaction', sign);
-    if (payment === undefined) return insertSignedHashes(context.store, [hash]).then(() => raw, throwDatabaseError);
+    if (payment === undefined)
+      return insertSignedHashes(context.store, { address: account.address, nonce }, [hash]).then(
+        () => raw,
+        throwDatabaseError,
+      );
     const { issuer, subject } = caller.identity;
     const signer = { address: account.address, node: context.audit.node, issuer, subject };
     const transfer = { id: randomUUID(), nonce, hash, privateSend, payment, policyVersion: granted?.policyVersion };

@@ -32,7 +32,7 @@ let router: string;
 /** Sends from the key with the signer's record. `submit` alone stands for a copy of the key. */
 async function sign(fields: object, payment?: [token: string | null, recipient: string, amount: number]) {
   const id = randomUUID();
-  await insertSignedHashes(store, [await submit({ from: own, ...fields })], id);
+  await insertSignedHashes(store, { address: own, nonce: 0 }, [await submit({ from: own, ...fields })], id);
   const sql =
     "INSERT INTO payments (transaction_id, token, recipient, amount, reference) VALUES ($1, $2, $3, $4, 'invoice/77')";
   if (payment) await store.query(sql, [id, ...payment]);

@@ -237,14 +237,18 @@ export async function endTransaction(
   return ended.length > 0;
 }
 
-/** Records signatures that have no row of their own, so that statements do not mark their debits as unrecorded. */
+/** Records signatures that have no row of their own, so that their debits and their nonce are explained. */
 export async function insertSignedHashes(
   queries: Queries,
+  { address, nonce }: { address: string; nonce: number },
   hashes: readonly string[],
   transactionId?: string,
 ): Promise<void> {
-  const sql = 'INSERT INTO signed_hashes SELECT unnest($1::text[]), $2::uuid ON CONFLICT DO NOTHING';
-  await queries.query(sql, [hashes, transactionId ?? null]);
+  await queries.query(
+    `WITH signed AS (INSERT INTO signed_hashes SELECT unnest($1::text[]), $2::uuid ON CONFLICT DO NOTHING RETURNING hash)
+     INSERT INTO signed_nonces SELECT $3, $4, hash FROM signed`,
+    [hashes, transactionId ?? null, address, nonce],
+  );
 }
 
 /** Lists the account's unmined transactions in nonce order, with the next nonce from the same snapshot. */

@@ -33,6 +33,7 @@ import { Freezes } from '../../features/freezes/freezes.ts';
 import { ChainFactsCache } from '../../features/gas/chain-facts.ts';
 import { GasBounds } from '../../features/gas/gas-bounds.ts';
 import { signMessage, signTypedData } from '../../features/messages/sign-message.ts';
+import { NonceComparison } from '../../features/nonces/comparison.ts';
 import { FailoverRecovery } from '../../features/nonces/failover.ts';
 import { NonceAllocator } from '../../features/nonces/nonces.ts';
 import { ApprovedRuns, type FileContext } from '../../features/payment-files/approved-runs.ts';
@@ -104,7 +105,7 @@ export interface SignerParts {
   onAudit?: AuditEvents;
   onSignature?: (purpose: SignaturePurpose, seconds: number, ok: boolean) => void;
   onReport?: (account: Account, report: RepairReport) => void;
-  /** Called when another sender has used nonces of an account. */
+  /** Called when the chain has nonces of an account that the records do not explain. */
   onForeign?: (address: string, count: number) => void;
 }
 
@@ -167,6 +168,7 @@ export class Signer {
     const audit = this.#audit;
     const refusals = new RefusalLog(audit, log);
     const freezes = new Freezes(store, this.#parts.assertMaySign);
+    const comparison = new NonceComparison({ store, chain, audit, accounts: this.accounts, freezes, log, onForeign });
     const units = new TokenUnits(state ?? chain);
     const policies = engine && new PolicyAuthorizer(engine, new PolicyHistory(store, organization, engine), units);
     const context = {
@@ -175,7 +177,7 @@ export class Signer {
       facts: new ChainFactsCache(chain, () => ({ declared: engine?.snapshot()?.minGasPrice, isValidator })),
       gasBounds: new GasBounds(chain),
       partyEvidence: this.#parts.partyEvidence,
-      allocator: new NonceAllocator(store, chain, audit, log, onForeign, this.#recovery),
+      allocator: new NonceAllocator(store, chain, audit, log, comparison, this.#recovery),
       sender: new Sender(chain, privates, store, log),
       authorization: new Authorization({ store, state, units, policies, authorizers, freezes, refusals, onRefusal }),
       signatures: new Signatures({ hsm, audit, freezes, onSignature }),

@@ -28,7 +28,7 @@ export async function storeHistory(postgres: TestPostgres, account: Account, cou
        VALUES ($1, 'default', $2, $3, 'genesis', 'config')`,
       [account.address, account.keyId, CHAIN_ID],
     );
-    await store.query('INSERT INTO nonces (address, next) VALUES ($1, $2)', [account.address, count]);
+    await store.query('INSERT INTO nonces (address, next, compared) VALUES ($1, $2, $2)', [account.address, count]);
     await Promise.all([storeTransactions(store, account, count), storeAudit(store, account, count)]);
     await store.query('ANALYZE');
     await store.query('VACUUM audit, audit_heads');

@@ -1,0 +1,126 @@
+/**
+ * Compares an account's nonces with the chain, and freezes the account if the records do not explain one. The column
+ * `nonces.compared` makes the usual case free: nothing is read while neither the chain nor the database is ahead of it.
+ * See docs/adr/0088-an-unexplained-nonce-freezes-the-account.md.
+ */
+import type { Logger } from 'pino';
+import { type ChainClient, getNonces, oneNode } from '../../adapters/geth/chain.ts';
+import { isLagging } from '../../adapters/geth/lagging.ts';
+import { queuedNonces } from '../../adapters/geth/pool.ts';
+import { databaseUnavailable, nodeLagging } from '../../base/errors.ts';
+import type { Account, Accounts } from '../accounts/accounts.ts';
+import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
+import { findMissing, freezeBehind } from '../database/behind.ts';
+import { firstUncompared, type MissingNonces } from '../database/missing-rows.ts';
+import type { Freezes } from '../freezes/freezes.ts';
+import { readFreezes } from '../freezes/rows.ts';
+import { lockNonceOnServer, type NonceRow } from './failover-rows.ts';
+import { setCompared } from './rows.ts';
+
+export interface NonceComparisonParts extends AuditedStore {
+  readonly chain: ChainClient;
+  readonly accounts: Pick<Accounts, 'all' | 'lineage'>;
+  readonly freezes: Pick<Freezes, 'expireLease'>;
+  readonly log: Logger;
+  /** Called with the number of nonces that the records do not explain. */
+  readonly onForeign?: ((address: string, count: number) => void) | undefined;
+}
+
+/** An account's row in `nonces`, on a database server that every gateway has checked. */
+export interface NonceState extends NonceRow {
+  /** The lowest nonce that is unused on the chain and in the node's pool. */
+  readonly floor: number;
+}
+
+export class NonceComparison {
+  readonly #parts: NonceComparisonParts;
+  /** By address, the database server whose open transactions were compared too. */
+  readonly #servers = new Map<string, string>();
+  /** The database server in use, and when this gateway first saw it, as Unix time in seconds. */
+  #seen: { server: string; since: number } | undefined;
+
+  constructor(parts: NonceComparisonParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the addresses of the account's other keys, whose payments this key could repeat. */
+  otherKeys(address: string): string[] {
+    const { accounts } = this.#parts;
+    const configured = new Set(accounts.all().map((key) => key.address));
+    return accounts
+      .lineage({ address })
+      .flatMap((key) => (key.address !== address && configured.has(key.address) ? key.address : []));
+  }
+
+  /** @param through the nonce up to which the caller has just compared */
+  isDue(address: string, { next, floor, compared, server }: NonceState, through = -1): boolean {
+    return this.#servers.get(address) !== server || Math.max(next, floor) > Math.max(compared ?? -1, through);
+  }
+
+  /**
+   * Reads the chain without the account's lock, and then records the result under it.
+   * @param from a nonce below `compared` that another transaction may have taken
+   * @returns the node's lowest unused nonce. Each lower one is now explained or reported.
+   * @throws RpcError
+   */
+  async compare(address: string, state: NonceState, from?: number): Promise<number> {
+    const { store, chain, accounts } = this.#parts;
+    const account = accounts.all().find((key) => key.address === address)!;
+    const { server } = state;
+    const node = oneNode(chain);
+    const isFirst = this.#servers.get(address) !== server;
+    if (this.#seen?.server !== server) this.#seen = { server, since: Date.now() / 1000 };
+    if (isFirst && (await isLagging(node, this.#seen.since))) throw nodeLagging();
+    const find = async () => {
+      const { latest, pending: next } = (await getNonces(node, [address])).get(address)!;
+      const queued = isFirst ? await queuedNonces(node, address) : [];
+      // The history of an imported key ends where the signer first sees the key.
+      const start = account.imported ? next : 0;
+      const first = await firstUncompared(store, address, { start, withOpen: isFirst, from });
+      const missing = await findMissing(store, node, address, { first, next, queued });
+      return { missing, next, explained: Math.max(latest, state.compared === null ? start : 0) };
+    };
+    // A transaction can be mined, dropped or repriced between two calls, so only a repeated finding counts.
+    let found = await find();
+    for (let suspect: number | undefined; found.missing !== undefined && found.missing.first !== suspect; ) {
+      suspect = found.missing.first;
+      found = await find();
+    }
+    await this.#record(account, state, found.missing, found.explained);
+    this.#parts.freezes.expireLease();
+    this.#servers.set(address, server);
+    return found.next;
+  }
+
+  /** @param explained without missing transactions, the new value of `compared` */
+  async #record(
+    { address, keyId, usedElsewhere }: Account,
+    { server, floor }: NonceState,
+    missing: MissingNonces | undefined,
+    explained: number,
+  ): Promise<void> {
+    const { audit, log, onForeign } = this.#parts;
+    const isNew = await auditedChange(this.#parts, async (queries, record) => {
+      const lock = await lockNonceOnServer(queries, address, floor);
+      if (lock.server !== server) throw databaseUnavailable(new Error('the database server has changed'));
+      const compared = lock.compared ?? 0;
+      if (missing === undefined || usedElsewhere) {
+        // A frozen account stays due, so that each gateway reads the freeze before its next signature.
+        if (!(await readFreezes(queries)).has(address) || lock.compared === null)
+          await setCompared(queries, address, Math.max(compared, missing?.next ?? explained));
+        return missing !== undefined;
+      }
+      // Another gateway may have reported the same nonces meanwhile.
+      if (missing.first < (await firstUncompared(queries, address, { start: 0, from: missing.first }))) return false;
+      await setCompared(queries, address, Math.min(compared, missing.first));
+      await freezeBehind(queries, record, audit.node, { ...missing, keyId });
+      return true;
+    });
+    if (!isNew) return;
+    const { first, count } = missing!;
+    const fields = { account: address, first, count };
+    if (usedElsewhere) log.info(fields, 'another sender has used nonces of the account');
+    else log.error(fields, 'froze an account whose transactions the database lacks');
+    onForeign?.(address, count);
+  }
+}
