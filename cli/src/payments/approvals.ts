@@ -9,7 +9,7 @@ import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
 import type { Approval, RestrictedApproval, Transfer } from '../gateway/responses.ts';
 import { amountColumns, amountOf, renderWarnings } from './amounts.ts';
-import { callRows } from './call-text.ts';
+import { callRows, totalsText } from './call-text.ts';
 import { confirm } from './confirm.ts';
 import { acceptingOf, acceptOption, DOUBT_HELP } from './doubts.ts';
 import { FILE_EXIT_HELP, followFile, postFile, reportFile } from './file-run.ts';
@@ -210,7 +210,8 @@ const approvalListing: Listing<Approval> = {
     ...peopleText,
     closed_by: ({ closedBy }) => closedBy && personText(closedBy),
     state: ({ state, file }) => (file?.progress ? `${state}, ${file.progress.replace('_', ' ')}` : state),
-    amount: amountOf,
+    amount: (approval) =>
+      approval.call?.funds ? `${amountOf(approval)} that ${totalsText(approval.call)}` : amountOf(approval),
     recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
     operation: ({ operation }) => operation,
     private_for: partiesOf,

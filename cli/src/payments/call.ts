@@ -18,6 +18,9 @@ import { numberOf, stated } from './typed-amount.ts';
 
 const PATH = '/v1/calls';
 
+/** `cast send` drops quotation marks that the shell has left around an argument, as cmd.exe does with single ones. */
+const unquoted = (text: string): string => (/^("[^"]*"|'[^']*')$/.test(text) ? text.slice(1, -1) : text);
+
 const renderTerms = ({ call, warnings }: DryRun): string => (call ? table(callRows(call, warnings)) : '');
 
 export const call: Runnable = command({
@@ -25,7 +28,7 @@ export const call: Runnable = command({
   usage: ['CONTRACT SIGNATURE [ARGUMENT...] [options]', '--create ARTIFACT [ARGUMENT...] [options]'],
   description: `Call a contract's function or create a contract from a signer's account. If a policy requires approval, the call waits for it. See docs/issue-a-token.md.
 
-Arguments are written as for cast send: 1000 or 1e18, true, 0xff, [1,2] for an array and (1,true) for a tuple. An integer is encoded as written, so a token amount is in base units. An address can be a payee's name, and a role its name, such as MINTER_ROLE. Put -- before the arguments if one starts with a dash.
+Arguments are written as for cast send: 1000 or 1e18, true, 0xff, [1,2] for an array and (1,true) for a tuple. In a list, put text with a comma, bracket or backslash in single quotes, as in ['north,east',west]. An integer is encoded as written, so a token amount is in base units. An address can be a payee's name, and a role its name, such as MINTER_ROLE. Put -- before the arguments if one starts with a dash.
 
 ${DOUBT_HELP}
 
@@ -52,7 +55,8 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     ...proofOptions,
     ...signerGatewayOptions,
   },
-  async run(values, given) {
+  async run(values, typed) {
+    const given = typed.map(unquoted);
     const { create, account, output } = values;
     const [to, signature, ...rest] = given;
     if (create === undefined && signature === undefined) return INCOMPLETE;

@@ -48,12 +48,13 @@ const success = { blockNumber: 1, status: 'success' } as const;
 
 test.each<[Partial<Payment>, string]>([
   [{ state: 'sent' }, 'sent'],
-  [{ receipt: success }, 'paid'],
+  [{ receipt: success, amount: '1' }, 'paid'],
+  [{ receipt: success }, 'executed'],
   [{ receipt: { ...success, status: 'reverted' } }, 'reverted'],
   [{ receipt: success, token: '0x1', outcome: 'moved' }, 'paid'],
   [{ receipt: success, token: '0x1', outcome: 'not_moved' }, 'not_moved'],
   [{ receipt: success, token: '0x1' }, 'unknown'],
-  [{ receipt: success, private: true }, 'unknown'],
+  [{ receipt: success, private: true }, 'executed'],
   [{ receipt: success, token: '0x1', outcome: 'moved', operation: 'mint' }, 'minted'],
   [{}, 'unknown'],
 ])('gives the payment %j the status %s', (fields, status) => {

@@ -85,6 +85,15 @@ describe('examples/invalid', () => {
   });
 });
 
+test('accepts selectors with structs', async () => {
+  const file = 'hsm-signer-policy-selector-unbalanced.yaml';
+  const signer = isolated(documents(join(examples, 'invalid', file))[0]!, file);
+  const selectors = ['settle((address,uint256)[])', 'f(bool,(uint8,(bytes,string[2])[])[],address)', 'f()', '0x'];
+  const spec = { ...(signer.spec as object), policies: [{ name: 'calls', everyone: true, selectors }] };
+  const reply = await api.create({ ...signer, spec }, { query: { dryRun: 'All' } });
+  expect(reply.status, reply.text).toBe(201);
+});
+
 /** Gives each example a unique name and this run's namespace, to avoid conflicts on a shared API server. */
 function isolated(manifest: Manifest, file: string): Manifest {
   const name = manifest.metadata.name === 'wrong' ? `w${unique}${hash(file)}` : manifest.metadata.name;

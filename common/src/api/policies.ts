@@ -26,18 +26,20 @@ const wei = rules(text(78), {
   check: (self) => /^(0|[1-9][0-9]*)$/.test(self),
 });
 
-/**
- * Canonical ABI types only: `uint` would hash to a different selector than `uint256`. Functions with tuples must be
- * given by selector.
- */
-const type = '(address|bool|string|bytes[0-9]*|u?int[0-9]+)(\\[[0-9]*\\])*';
+/** Canonical ABI types only: `uint` would hash to a different selector than `uint256`. */
+const ARRAY = '(\\[[0-9]*\\])*';
+/** An elementary type, with the parentheses of the structs that it begins or ends. */
+const type = `\\(*(address|bool|string|bytes[0-9]*|u?int[0-9]+)${ARRAY}(\\)${ARRAY})*`;
 const SELECTOR = `^(0x([0-9a-f]{8})?|[a-zA-Z_$][a-zA-Z0-9_$]*\\((${type}(,${type})*)?\\))$`;
+/** Matches text in balanced parentheses that nest at most `depth` deep. */
+const enclosed = (depth: number): string => `\\((${depth > 1 ? `${enclosed(depth - 1)}|` : ''}[^()])*\\)`;
+const BALANCED = `^[^()]*(${enclosed(5)})?$`;
 
-const selector = rules(text(128), {
-  rule: `self.matches(r'${SELECTOR}')`,
+const selector = rules(text(256), {
+  rule: `self.matches(r'${SELECTOR}') && self.matches(r'${BALANCED}')`,
   message:
-    'must be a function such as transfer(address,uint256) (types in full: uint256, not uint; no names, no spaces), or 0x and 8 lower-case hex digits, or 0x for no data',
-  check: (self) => new RegExp(SELECTOR).test(self),
+    'must be a function such as transfer(address,uint256) or settle((address,uint256)[]) (types in full: uint256, not uint; no names, no spaces), or 0x and 8 lower-case hex digits, or 0x for no data',
+  check: (self) => new RegExp(SELECTOR).test(self) && new RegExp(BALANCED).test(self),
 });
 
 const user = z.strictObject({
@@ -105,7 +107,7 @@ export const policy = rules(
     selectors: listSet(z.array(selector).min(1).max(32))
       .optional()
       .describe(
-        'Functions that may be called. Give a signature with full type names and no parameter names, such as transfer(address,uint256), or a selector (0x and 8 hex digits). `0x` matches a transaction without data. If omitted, any function is allowed.',
+        'Functions that may be called. Give a signature with full type names and no parameter names, such as transfer(address,uint256) or settle((address,uint256)[]), or a selector (0x and 8 hex digits). `0x` matches a transaction without data. If omitted, any function is allowed.',
       ),
     tokens: policyTokens,
     contractCreation: z.boolean().default(false).describe('Whether contracts may be created.'),

@@ -13,6 +13,9 @@ export const DOUBT_REASONS = [
   'wrong_parties',
   'asset_mismatch',
   'wrong_total',
+  'role_not_held',
+  'unknown_role',
+  'loses_control',
 ] as const;
 export type DoubtReason = (typeof DOUBT_REASONS)[number];
 

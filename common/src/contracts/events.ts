@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { actor } from './actor.ts';
+import { callView } from './call.ts';
 import { payeeNameField } from './payees.ts';
 import { fileOutcome, fileTotal, requestedFile } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
@@ -14,7 +15,7 @@ export const EVENT_TYPES = [
   ...['approval.reopened', 'approval.rejected', 'approval.withdrawn', 'approval.expired', 'approval.partly_paid'],
   ...['file.paid', 'file.not_paid', 'file.unconfirmed'],
   ...['call.requested', 'call.approved', 'call.revoked', 'call.changed', 'call.signed', 'call.reopened'],
-  ...['call.rejected', 'call.withdrawn', 'call.expired'],
+  ...['call.rejected', 'call.withdrawn', 'call.expired', 'call.executed', 'call.reverted', 'call.unconfirmed'],
   ...['funds.received', 'funds.debited', 'funds.unrecorded_debit', 'funds.moved', 'funds.unexplained'],
   ...['funds.reversed', 'account.frozen', 'account.unfrozen', 'account.debit_acknowledged'],
   ...['configuration.changed', 'user.changed'],
@@ -41,6 +42,8 @@ const eventData = statementEntry
     contract: z.string().optional().meta({ description: 'The contract of a call. Absent for a creation.' }),
     contractName: z.string().optional().meta({ description: "The payee's name or token symbol of `contract`." }),
     callSummary: z.string().optional().meta({ description: 'What a call does, such as "call of approve".' }),
+    funds: callView.shape.funds,
+    warning: z.string().optional().meta({ description: "A call's worst warning, for people." }),
     fileName: requestedFile.shape.name,
     fileRow: z.literal(true).optional().meta({ description: 'Set if the payment is a row of an approved file.' }),
     totals: z

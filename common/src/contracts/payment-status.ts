@@ -5,17 +5,21 @@ interface Payment {
   readonly outcome?: string;
   readonly receipt?: { readonly status: string };
   readonly token?: string;
+  readonly amount?: string;
   readonly operation?: string;
-  readonly private?: boolean;
 }
 
-/** A successful receipt proves only a payment of the native coin, because a token can refuse without reverting. */
-export function statusOf({ state, outcome, receipt, token, operation, private: isPrivate }: Payment): string {
+/**
+ * A successful receipt proves only a payment of the native coin, because a token can refuse without reverting.
+ * A transaction that is no payment is `executed`.
+ */
+export function statusOf({ state, outcome, receipt, token, amount, operation }: Payment): string {
   if (state !== 'mined' && outcome === undefined) return state;
   if (outcome === 'moved' && operation === 'mint') return 'minted';
   if (outcome !== undefined) return outcome === 'moved' ? 'paid' : outcome;
   if (receipt?.status === 'reverted') return 'reverted';
-  return receipt !== undefined && token === undefined && !isPrivate ? 'paid' : 'unknown';
+  if (receipt === undefined || token !== undefined) return 'unknown';
+  return amount === undefined ? 'executed' : 'paid';
 }
 
 /** Reasons that describe the payment itself, and so also settle an earlier attempt. */

@@ -37,6 +37,7 @@ const INSTALLERS = {
   'solc-0.5': npm,
   foundry: npm,
   hardhat: npm,
+  openzeppelin: npm,
   'web3js-quorum': npm,
   web3py: pip,
   standardwebhooks: pip,

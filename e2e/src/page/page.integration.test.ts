@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { deployToken } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { ProxyProcess } from '@quorum-operator/cli/test/proxy/clients.ts';
 import { PAYEES_FILE } from '@quorum-operator/common/policies/document.ts';
+import { transferData } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { accountFrozen } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { Signatures } from '@quorum-operator/signer-sidecar/features/signing/signatures.ts';
 import { marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
@@ -537,7 +538,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     const allowance = async () => BigInt((await chain.rpc('eth_call', [{ to: token, data }, 'latest'])) as string);
 
     const approver = await (await Tab.open(browser, `${bank.url}#/approvals`, PHONE)).signIn('anna');
-    await approver.sees('Call of approve');
+    await approver.sees('Call of approve', 'Lets a spender take funds');
     await approver.audit('approvals-with-call');
     await approver.press('Call of approve');
     await approver.sees(token, APPROVE, addressOf(ACME), '900,000.00 tokens', 'nor a freeze');
@@ -547,6 +548,41 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await approver.sees('Executed');
     await approver.audit('call-executed');
     expect(await allowance()).toBe(90_000_000n);
+  });
+
+  test("shows a batch's total in the list, above its warnings, and with its transaction", async () => {
+    const [token, stranger] = [addressOf('batching token'), addressOf('stranger')];
+    // The contract answers every call with 6, and so has 6 decimals.
+    await bank.chain.rpc('anvil_setCode', [token, '0x600660005260206000f3']);
+    const signature = 'multicall(bytes[])';
+    bank.declare({
+      name: 'contracts',
+      roles: ['payer'],
+      selectors: [signature],
+      callApproval: { roles: ['approver'] },
+    });
+    onTestFinished(() => bank.declare());
+    const calls = [10n ** 12n, 5n * 10n ** 11n].map((amount) => transferData(stranger, amount));
+    const body = { to: token, signature, arguments: [calls] };
+    await expect
+      .poll(async () => (await bank.rest('paula', '/v1/calls', { ...body, dryRun: true })).verdict)
+      .toBe('needs_approval');
+    const { id } = await bank.rest('paula', '/v1/calls', body, { 'quorum-password': encodeURIComponent(PASSWORD) });
+
+    const total = 'Transfer 1,500,000.00 tokens';
+    const approver = await visit('anna', 'approvals');
+    await approver.sees(total, 'The recipient is not a payee');
+    await approver.audit('approvals-with-batch');
+    await approver.press('Call of multicall');
+    await approver.sees(total, `to ${stranger}`, 'no token rule checks');
+    await approver.audit('batch');
+    await approver.pressAndSign('Approve and sign');
+    await approver.sees('Executed');
+    const { transactionId } = await bank.rest('anna', `/v1/approvals/${id}`);
+    await approver.page.goto(`${bank.url}#/payments/${transactionId}`);
+    await approver.sees('Transaction', 'Made by', 'Executed', total);
+    expect(await approver.page.locator('main').textContent()).not.toMatch(/Paid|not recorded|Network coin/);
+    await approver.audit('batch-transaction');
   });
 
   test('shows a change in token units, which applies after the second administrator, as an unfreeze does', async () => {

@@ -1,27 +1,50 @@
 /** Contract calls that wait for approval, as programs and the plugin see them. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { verifyAudit } from '@quorum-operator/common/formats/audit/verify.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { AGENT_CREATION, marketCall, marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { keccak256, MaxUint256, toQuantity, ZeroAddress } from 'ethers';
+import {
+  id as hashOf,
+  Interface,
+  keccak256,
+  MaxUint256,
+  toQuantity,
+  ZeroAddress,
+  ZeroHash,
+  zeroPadValue,
+} from 'ethers';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { FeedReader } from './feed.ts';
+import { compileOpenZeppelin } from './openzeppelin.ts';
 import { PricedChain } from './priced-chain.ts';
 import { type CallOptions, CHAIN, Treasury, type User } from './treasury.ts';
 
 const ACME = `0x${'ac'.repeat(20)}`;
+const STRANGER = `0x${'66'.repeat(20)}`;
+const [GRANT, REVOKE] = ['grantRole(bytes32,address)', 'revokeRole(bytes32,address)'];
 const APPROVE = 'approve(address,uint256)';
 
 describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)`, { timeout: 120_000 }, () => {
   const treasury = new Treasury(process.env.GOQUORUM_BIN ? new PricedChain() : undefined);
   let token: string;
+  let [euro, deeds, bonds, manager] = ['', '', '', ''];
   treasury.follows = true;
   beforeAll(async () => {
-    await treasury.start();
+    const [{ Euro, Deeds, Bonds, AccessManager }] = await Promise.all([compileOpenZeppelin(), treasury.start()]);
     const { account, chain, priced } = treasury;
     await (priced ? treasury.fund(account) : chain.send('anvil_setBalance', [account, '0x100']));
+    const deploy = (code: string) => treasury.sendFromOutside(null, code + zeroPadValue(account, 32).slice(2));
+    [euro, deeds, bonds, manager] = await Promise.all([
+      deploy(Euro),
+      deploy(Deeds),
+      deploy(Bonds),
+      deploy(AccessManager),
+    ]);
   }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
 
@@ -37,8 +60,7 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
       { payees: [{ name: 'Acme', address: ACME }] },
     );
   beforeEach(async () => {
-    token = await treasury.sendFromOutside(null, marketTokenCreation());
-    await declare();
+    [token] = await Promise.all([treasury.sendFromOutside(null, marketTokenCreation()), declare()]);
   }, 60_000);
 
   const call = async (body: object, options?: CallOptions): Promise<Reply['body']> =>
@@ -51,6 +73,18 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
     const words = [treasury.account, ACME].map((address) => address.slice(2).padStart(64, '0'));
     return BigInt(await treasury.chain.call({ to: token, data: `0xdd62ed3e${words.join('')}` }));
   };
+  const reasons = ({ doubts, warnings }: Reply['body']) =>
+    (doubts ?? warnings).map(({ reason }: Reply['body']) => reason);
+  const encode = (signature: string, ...values: unknown[]) =>
+    new Interface([`function ${signature}`]).encodeFunctionData(signature, values);
+  const read = async (to: string, signature: string, ...values: unknown[]) =>
+    BigInt(await treasury.chain.call({ to, data: encode(signature, ...values) }));
+  const listed = async (id: string) =>
+    (await get('/v1/approvals?kind=call')).approvals.find((each: Reply['body']) => each.id === id);
+  const callEvents = async (id: string): Promise<Reply['body'][]> =>
+    (await new FeedReader(treasury).get('/v1/events', { types: 'call' })).body.events.filter(
+      ({ data }: Reply['body']) => data.approvalId === id,
+    );
   async function audited(field: string, value: string): Promise<Reply['body'][]> {
     const sql = `SELECT entry::jsonb -> 'purpose' AS purpose FROM audit WHERE entry::jsonb #>> '{purpose,${field}}' = $1 ORDER BY entry::jsonb ->> 'time'`;
     return (await treasury.store.query<{ purpose: object }>(sql, [value])).map(({ purpose }) => purpose);
@@ -90,13 +124,9 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
   test('released clients neither list nor approve a call, and get no event or metric for it', async () => {
     const reader = new FeedReader(treasury);
     const waiting = await request(5);
-    const listed = async (query: string) =>
+    const ids = async (query: string) =>
       (await get(`/v1/approvals?state=pending${query}`)).approvals.map(({ id }: Reply['body']) => id);
-    expect([await listed(''), await listed('&kind=call'), await listed('&kind=any')]).toEqual([
-      [],
-      [waiting.id],
-      [waiting.id],
-    ]);
+    expect([await ids(''), await ids('&kind=call'), await ids('&kind=any')]).toEqual([[], [waiting.id], [waiting.id]]);
     expect(await get('/v1/me/approvals')).toEqual({ waiting: 0, waitingCalls: 1 });
     const metric = async (name: string) =>
       new RegExp(`^quorum_signer_${name}\\S* (\\d+)`, 'm').exec((await treasury.ops(0, '/metrics')).text)?.[1];
@@ -112,7 +142,7 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
         .map(({ type }: Reply['body']) => type);
     await expect
       .poll(() => types({ types: 'call' }), { timeout: 30_000 })
-      .toEqual(['call.requested', 'call.approved', 'call.signed']);
+      .toEqual(['call.requested', 'call.approved', 'call.signed', 'call.executed']);
     expect([await types({}), await types({ types: 'approval,payment' })]).toEqual([[], []]);
     expect((await get('/v1/transactions?payments=true&all=true', 'adele')).transactions).toEqual([]);
   });
@@ -157,7 +187,6 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
     const agent = await treasury.sendFromOutside(null, AGENT_CREATION);
     const nested = (data: string) =>
       call({ to: agent, signature: 'arm(address harmless,bytes)', arguments: [token, data], dryRun: true });
-    const reasons = ({ warnings }: Reply['body']) => warnings.map(({ reason }: Reply['body']) => reason);
     const unknown = await nested('0x');
     expect([unknown.call.function, unknown.call.arguments, reasons(unknown)]).toEqual([
       undefined,
@@ -165,8 +194,11 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
       ['undecoded_call'],
     ]);
     await declare({ selectors: ['arm(address,bytes)'] });
-    expect(reasons(await nested(marketCall('approve', ACME, MaxUint256)))).toEqual(['unlimited_allowance']);
-    expect(reasons(await nested(`${marketCall('approve', ACME, 0)}00`))).toEqual(['undecoded_call']);
+    expect(reasons(await nested(marketCall('approve', ACME, MaxUint256)))).toEqual([
+      'unlimited_allowance',
+      'unknown_effect',
+    ]);
+    expect(reasons(await nested(`${marketCall('approve', ACME, 0)}00`))).toEqual(['undecoded_call', 'unknown_effect']);
   });
 
   test('a call that would fail is refused before any approver sees it', async () => {
@@ -220,10 +252,154 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
     expect(await treasury.chain.getCode(JSON.parse(approved.stdout).call.contractAddress)).toMatch(/^0x60/);
   });
 
+  const dryRun = (to: string, signature: string, ...values: unknown[]) =>
+    call({ to, signature, arguments: values, dryRun: true });
+  const batch = (...calls: string[]) => encode('multicall(bytes[])', calls);
+  const transfer = (to: string, tokens: bigint) => encode('transfer(address,uint256)', to, tokens * 10n ** 18n);
+
+  test('the total of nested transfers is in the request, the list, the events and the transaction, and is what moves', async () => {
+    const calls = [transfer(STRANGER, 999_980n), batch(batch(batch(batch(transfer(STRANGER, 500_000n)))))];
+    // A list reads the start of a call first, and these transfers lie beyond it.
+    calls.push(...Array(20).fill(transfer(STRANGER, 1n)));
+    const waiting = await call({ to: euro, signature: 'multicall(bytes[])', arguments: [calls] });
+    const funds = [{ operation: 'transfer', token: euro, amountText: '1,500,000.00 EURT' }];
+    expect([waiting.call.funds, reasons(waiting)]).toMatchObject([funds, ['unknown_payee', 'moves_funds']]);
+    const row = await listed(waiting.id);
+    expect([row.call.funds, row.call.data, reasons(row)]).toMatchObject([funds, undefined, ['unknown_payee']]);
+    const shown = await quorum('approvals', 'show', waiting.id, ...(await treasury.login('carol')));
+    expect(shown.stdout).toMatch(/transfers: +1,500,000.00 EURT/);
+
+    const { id, hash } = await approve(waiting);
+    expect(await read(euro, 'balanceOf(address)', STRANGER)).toBe(BigInt(waiting.call.funds[0].amount));
+    expect((await get(`/v1/transactions/${id}`)).call.funds).toMatchObject(funds);
+    expect((await callEvents(waiting.id)).at(-1)).toMatchObject({
+      type: 'call.executed',
+      data: { funds, hash, transactionId: id, warning: expect.stringContaining(STRANGER) },
+    });
+  });
+
+  test('a nested transfer to the token itself is doubted, also over JSON-RPC', async () => {
+    await declare({ callApproval: undefined });
+    const data = batch(transfer(euro, 1n));
+    expect(reasons(await dryRun(euro, 'multicall(bytes[])', [data]))).toEqual(['token_contract']);
+    const { error } = await treasury.rpc('alice', 'eth_sendTransaction', [{ from: treasury.account, to: euro, data }]);
+    expect(reasons(error.data)).toEqual(['token_contract']);
+  });
+
+  test('the revocation of a role that the address lacks is doubted, also if the role is lost while it waits', async () => {
+    const { outsider } = treasury;
+    const revoke = (role: string, options?: CallOptions) =>
+      call({ to: euro, signature: REVOKE, arguments: [role, outsider] }, options);
+    expect(reasons(await revoke('MINTR_ROLE'))).toEqual(['role_not_held']);
+    const both = [GRANT, REVOKE].map((signature) => encode(signature, hashOf('MINTER_ROLE'), ACME));
+    expect((await dryRun(euro, 'multicall(bytes[])', both)).verdict).toBe('needs_approval');
+    expect(reasons(await dryRun(euro, 'multicall(bytes[])', both.toReversed()))).toEqual(['role_not_held']);
+
+    const [first, second] = [
+      await revoke('MINTER_ROLE', { key: 'first' }),
+      await revoke('MINTER_ROLE', { key: 'second' }),
+    ];
+    expect(reasons(await approve(first))).toEqual(['role_change']);
+    expect(await read(euro, 'hasRole(bytes32,address)', hashOf('MINTER_ROLE'), outsider)).toBe(0n);
+    expect((await revoke('MINTER_ROLE', { key: 'first' })).state).toBe('mined');
+    expect(reasons(await listed(second.id))).toEqual(['role_not_held', 'role_change']);
+    expect((await approve(second)).reason).toBe('doubtful_payment');
+  });
+
+  test("a role's name is checked against the contract's constant, shown to approvers, and erased with private terms", async () => {
+    for (const role of ['FREZER_ROLE', 'AUDITOR_ROLE'])
+      expect(reasons(await dryRun(euro, GRANT, role, ACME)), role).toEqual(['unknown_role']);
+    const { id } = await call({ to: euro, signature: GRANT, arguments: ['FREEZER_ROLE', ACME] });
+    const { call: shown, warnings } = await get(`/v1/approvals/${id}`);
+    expect([shown.arguments[0].text, warnings]).toMatchObject([
+      'FREEZER_ROLE',
+      [{ reason: 'role_change', message: expect.stringContaining('FREEZER_ROLE') }],
+    ]);
+    await treasury.call('alice', `/v1/approvals/${id}/withdraw`, {});
+    await treasury.store.query("UPDATE approval_requests SET terms = 'temporary' WHERE id = $1", [id]);
+    await treasury.store.query('SELECT erase_private_terms(1)');
+    const names = () => treasury.store.query('SELECT role_names FROM approval_calls WHERE approval_id = $1', [id]);
+    await expect.poll(names).toEqual([{ role_names: null }]);
+  });
+
+  test("giving up the account's own control is doubted, and a colleague's role is not", async () => {
+    await declare({ callApproval: undefined });
+    const { account } = treasury;
+    const last = await dryRun(euro, REVOKE, 'DEFAULT_ADMIN_ROLE', account);
+    expect(last.doubts).toMatchObject([
+      { reason: 'loses_control', message: expect.stringContaining('no other holder') },
+    ]);
+    for (const doubted of [
+      await dryRun(euro, 'renounceRole(bytes32,address)', ZeroHash, account),
+      await dryRun(manager, 'renounceRole(uint64,address)', '0', account),
+      await dryRun(deeds, 'renounceOwnership()'),
+    ])
+      expect(reasons(doubted)).toEqual(['loses_control']);
+    await call({ to: euro, signature: GRANT, arguments: ['DEFAULT_ADMIN_ROLE', ACME] });
+    expect(reasons(await dryRun(euro, REVOKE, 'DEFAULT_ADMIN_ROLE', ACME))).toEqual(['role_change']);
+    const handover = { to: euro, signature: REVOKE, arguments: ['DEFAULT_ADMIN_ROLE', account] };
+    expect((await call({ ...handover, accept: ['loses_control'] })).warnings[0]).toMatchObject({
+      accepted: true,
+      message: expect.stringContaining('Other holders: 1.'),
+    });
+    expect(await read(euro, 'hasRole(bytes32,address)', ZeroHash, account)).toBe(0n);
+  });
+
+  test("knows ERC-721's item 0, ERC-1155's items and AccessManager's roles", async () => {
+    await declare({ callApproval: undefined });
+    const item = await call({ to: deeds, arguments: [STRANGER, '0'] });
+    expect([item.call.arguments[1].text, reasons(item)]).toEqual(['item 0', ['allowance']]);
+    expect(await read(deeds, 'getApproved(uint256)', 0)).toBe(BigInt(STRANGER));
+    expect(reasons(await dryRun(euro, APPROVE, STRANGER, '0'))).toEqual([]);
+    const safeTransfer = 'safeTransferFrom(address,address,uint256,uint256,bytes)';
+    const sale = await dryRun(bonds, safeTransfer, treasury.account, ACME, '7', '40', '0x');
+    expect([sale.verdict, sale.call.funds]).toMatchObject(['allowed', [{ amount: '40', items: true }]]);
+
+    const revoke = () => dryRun(manager, 'revokeRole(uint64,address)', '5', ACME);
+    expect(reasons(await revoke())).toEqual(['role_not_held']);
+    const granted = await call({
+      to: manager,
+      signature: 'grantRole(uint64,address,uint32)',
+      arguments: ['5', ACME, '0'],
+    });
+    expect([reasons(granted), reasons(await revoke())]).toEqual([['role_change'], ['role_change']]);
+  });
+
+  test('an approved call that reverts in its block gets the event call.reverted', async () => {
+    await treasury.sendFromOutside(token, marketCall('move', ZeroAddress, treasury.account, 5, 1));
+    const waiting = await call({ signature: 'transfer(address,uint256)', arguments: [ACME, '5'] });
+    const blocked =
+      "SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%INSERT INTO approved_calls%'";
+    // The funds leave after the simulation, while the gateway waits to store the transaction.
+    const { approving } = await treasury.store.transaction(async (queries) => {
+      await queries.query('LOCK approved_calls IN SHARE MODE');
+      const started = approve(waiting);
+      await until(async () => (await treasury.store.query(blocked)).length > 0);
+      await treasury.sendFromOutside(token, marketCall('move', treasury.account, ACME, 5, 1));
+      return { approving: started };
+    });
+    const { reason, transaction } = await approving;
+    expect([reason, (await treasury.chain.getTransactionReceipt(transaction.hash))!.status]).toEqual(['reverted', 0]);
+    expect((await callEvents(waiting.id)).slice(-2)).toMatchObject([
+      { type: 'call.signed' },
+      { type: 'call.reverted', data: { hash: transaction.hash, block: transaction.blockNumber } },
+    ]);
+  });
+
   test('the audit log with these entries verifies', async () => {
     const { text } = await treasury.call('adele', '/v1/audit?tail=true');
     const { publicKey } = treasury.hsm.record.keys[0]!;
     expect(text).toContain('"call-approval"');
     expect(await verifyAudit(text.trimEnd().split('\n'), { publicKey })).toMatchObject({ ok: true });
   });
+});
+
+test('the manual and the example name the version of OpenZeppelin that these tests deploy', () => {
+  const text = (path: string) => readFileSync(join(repository, path), 'utf8');
+  const versionIn = (folder: string) =>
+    JSON.parse(text(`${folder}/package.json`)).dependencies['@openzeppelin/contracts'];
+  const version = versionIn('e2e/fixtures/ethereum-tools/openzeppelin');
+  expect(versionIn('examples/token')).toBe(version);
+  for (const page of ['clients', 'issue-a-token'])
+    expect(text(`docs/${page}.md`), page).toContain(`@openzeppelin/contracts@${version}`);
 });

@@ -247,6 +247,7 @@ describe(`private terms on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeout: 
     expect(await decide(id, 'approve', { callHash: shown.hash })).toMatchObject({ id: signed.id, state: 'mined' });
     expect(await sendCall(20, 'call')).toMatchObject({ id: signed.id, state: 'mined' });
     expect((await sendCall(22, 'call')).reason).toBe('idempotency_conflict');
+    await until(async () => (await readEvents()).some(({ type }) => type === 'call.executed'));
     const again = await sendCall(21, 'third');
     expect(await warningsOf(again.id)).toContain('rejected_before');
     await decide(again.id, 'reject');

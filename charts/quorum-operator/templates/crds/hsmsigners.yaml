@@ -932,7 +932,7 @@ spec:
                           maxLength: 42
                           pattern: ^0x[0-9a-fA-F]{40}$
                       selectors:
-                        description: Functions that may be called. Give a signature with full type names and no parameter names, such as transfer(address,uint256), or a selector (0x and 8 hex digits). `0x` matches a transaction without data. If omitted, any function is allowed.
+                        description: Functions that may be called. Give a signature with full type names and no parameter names, such as transfer(address,uint256) or settle((address,uint256)[]), or a selector (0x and 8 hex digits). `0x` matches a transaction without data. If omitted, any function is allowed.
                         type: array
                         minItems: 1
                         maxItems: 32
@@ -940,10 +940,10 @@ spec:
                         items:
                           type: string
                           minLength: 1
-                          maxLength: 128
+                          maxLength: 256
                           x-kubernetes-validations:
-                            - rule: self.matches(r'^(0x([0-9a-f]{8})?|[a-zA-Z_$][a-zA-Z0-9_$]*\(((address|bool|string|bytes[0-9]*|u?int[0-9]+)(\[[0-9]*\])*(,(address|bool|string|bytes[0-9]*|u?int[0-9]+)(\[[0-9]*\])*)*)?\))$')
-                              message: "must be a function such as transfer(address,uint256) (types in full: uint256, not uint; no names, no spaces), or 0x and 8 lower-case hex digits, or 0x for no data"
+                            - rule: self.matches(r'^(0x([0-9a-f]{8})?|[a-zA-Z_$][a-zA-Z0-9_$]*\((\(*(address|bool|string|bytes[0-9]*|u?int[0-9]+)(\[[0-9]*\])*(\)(\[[0-9]*\])*)*(,\(*(address|bool|string|bytes[0-9]*|u?int[0-9]+)(\[[0-9]*\])*(\)(\[[0-9]*\])*)*)*)?\))$') && self.matches(r'^[^()]*(\((\((\((\((\(([^()])*\)|[^()])*\)|[^()])*\)|[^()])*\)|[^()])*\))?$')
+                              message: "must be a function such as transfer(address,uint256) or settle((address,uint256)[]) (types in full: uint256, not uint; no names, no spaces), or 0x and 8 lower-case hex digits, or 0x for no data"
                       tokens:
                         description: ERC-20 tokens and their limits. A policy with tokens allows no call other than a well-formed transfer(address,uint256) of one of them or a mint or an allowance that its rule allows, and no transfer of the native coin.
                         type: array

@@ -25,6 +25,10 @@ const PAYMENT: EventData = {
   ...{ token: '0x70', amount: '60000000', amountText: '60.00 EURT', recipient: '0xbb', recipientName: 'Acme' },
   reference: 'invoice "7"',
 };
+const CALL: EventData = {
+  funds: [{ operation: 'transfer', token: '0x70', amount: '5', amountText: '5.00 EURT', parties: 'to 0xbb' }],
+  warning: 'Check the address.',
+};
 const total = (count: number) => ({ token: '0x70', count, amount: '1', amountText: `${count}.00 EURT` });
 
 test('a waiting payment has its requester, amount, token, payee and reference', () => {
@@ -39,6 +43,14 @@ test('a waiting payment has its requester, amount, token, payee and reference', 
   ]);
 });
 
+test('a call has its funds and its worst warning, and a chat gets its outcome by default', () => {
+  expect(factsOf('call.reverted', { ...CALL, amount: '0' }).slice(0, 2)).toEqual([
+    'Amount to transfer: 5.00 EURT (token 0x70) to 0xbb',
+    'Warning: Check the address.',
+  ]);
+  expect(CHAT_TYPES.split(',')).toEqual(expect.arrayContaining(['call.executed', 'call.reverted', 'call.unconfirmed']));
+});
+
 test.each(['approval.requested', 'approval.partly_paid', 'call.rejected', 'funds.unrecorded_debit'])(
   'a private %s has none of its terms, even if the feed has them',
   (type) => {
@@ -46,6 +58,7 @@ test.each(['approval.requested', 'approval.partly_paid', 'call.rejected', 'funds
       counterparty: '0xcc',
       contract: '0x70',
       callSummary: 'call of f',
+      ...CALL,
       fileName: 'f',
       reason: 'too much',
     };

@@ -3,6 +3,7 @@ import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/e
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { amountOf } from '../../payments/amounts.ts';
+import { fundsText } from '../../payments/call-text.ts';
 import { withName } from '../../payments/parties.ts';
 import { inertText } from './text.ts';
 
@@ -48,7 +49,10 @@ const TITLES: Readonly<Record<string, string>> = {
   'payment.reopened': 'Approved payment lost its block, so its outcome is open again',
   'call.requested': '% waits for approval',
   'call.reopened': '% waits for approval again',
-  'call.signed': '% was approved and signed',
+  'call.signed': '% was approved and signed, and waits for a block',
+  'call.executed': 'Approved contract call was executed',
+  'call.reverted': 'Approved contract call was refused by the contract, and changed nothing',
+  'call.unconfirmed': 'Approved contract call has an unconfirmed outcome',
   'call.rejected': '% request was rejected',
   'call.withdrawn': '% request was withdrawn',
   'call.expired': '% request has expired',
@@ -108,10 +112,12 @@ function detailsOf({ type, data }: SignerEvent): Fact[] {
   return [
     [isRequest ? 'Requester' : 'User', user && personText(user)],
     ...(data.totals ? fileFacts(data) : amountFacts(data, type.startsWith('call.'))),
+    ...fundsFacts(data),
     ['Payee', withName(data.recipient, data.recipientName)],
     [direction === 'credit' ? 'From' : 'To', withName(data.counterparty, data.counterpartyName)],
     ['Action', data.callSummary],
     ['Contract', withName(data.contract, data.contractName)],
+    ['Warning', data.warning],
     ['Account', type.startsWith('change.') ? undefined : withName(data.address, data.account)],
     ['Transaction', data.hash],
     ['By', type === 'change.requested' ? undefined : by && personText(by)],
@@ -131,6 +137,13 @@ function amountFacts(data: EventData, isCall: boolean): Fact[] {
   return [
     [label, withToken(amount, data.token)],
     ['Received', differs ? amountOf({ amount: data.received, token: data.token }) : undefined],
+  ];
+}
+
+function fundsFacts({ funds = [] }: EventData): Fact[] {
+  return [
+    ...funds.slice(0, MAX_TOTALS).map((each): Fact => [`Amount to ${each.operation}`, fundsText(each)]),
+    ['Totals not shown', funds.length > MAX_TOTALS ? String(funds.length - MAX_TOTALS) : undefined],
   ];
 }
 

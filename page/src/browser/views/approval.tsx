@@ -11,7 +11,7 @@ import { useHeldView } from '../ui/navigation.ts';
 import { counted, Person, Text, Time, timeText } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
 import { ApprovalBadge, PROGRESS } from './approvals.tsx';
-import { CallOutcome, CallTerms } from './call.tsx';
+import { CallFunds, CallOutcome, CallTerms } from './call.tsx';
 import { acceptingAfter } from './doubts.tsx';
 import { FileFailure } from './file-parts.tsx';
 import { FileReview } from './file-review.tsx';
@@ -84,6 +84,7 @@ function Details({ request, reload }: Props): VNode {
           {sentences(blocked.message, advice)}
         </Notice>
       )}
+      {call && <CallFunds of={call} />}
       <Warnings of={warnings} />
       {request.erased && <Notice tone="note">This request was private. Its terms were erased when it ended.</Notice>}
       {file ? (

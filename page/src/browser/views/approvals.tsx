@@ -8,7 +8,7 @@ import { Badge, Heading } from '../ui/layout.tsx';
 import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, counted, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts } from '../ui/wording.ts';
-import { callTitle } from './call.tsx';
+import { callAmounts, callTitle, WorstWarning } from './call.tsx';
 import { ACCEPTED_DOUBT } from './terms.tsx';
 
 const CLOSED = {
@@ -69,7 +69,7 @@ const COLUMNS: Columns<Schemas['Approval']> = {
   },
   Amount: (request) =>
     request.call
-      ? request.call.value !== '0' && amountOf({ amount: request.call.value })
+      ? callAmounts(request.call).map((amount) => <p key={amount}>{amount}</p>)
       : (request.file?.totals ?? [request]).map((total) => (
           <p key={total.token}>
             {request.operation === 'mint' && 'Mint '}
@@ -79,6 +79,7 @@ const COLUMNS: Columns<Schemas['Approval']> = {
   Status: (request) => (
     <>
       <ApprovalBadge {...request} />
+      {request.call && <WorstWarning of={request.warnings} />}
       {request.warnings?.some(({ reason }) => reason === 'rejected_before') && (
         <small>A similar request was rejected</small>
       )}

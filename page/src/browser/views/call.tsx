@@ -5,14 +5,84 @@ import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { useLoad } from '../ui/hooks.ts';
 import { Facts, Loaded, Notice, type Tone } from '../ui/layout.tsx';
-import { Address, amountOf, Text } from '../ui/text.tsx';
+import { Address, amountOf, Figure, Text } from '../ui/text.tsx';
 import { plainAmounts, sentences } from '../ui/wording.ts';
 
 type Call = Schemas['Call'];
 
 export const callTitle = ({ summary }: Call): string => summary[0]!.toUpperCase() + summary.slice(1);
 
-export function CallTerms({ of: call, more }: { of: Call; more: Record<string, ComponentChildren> }): VNode {
+const VERBS = { transfer: 'Transfer', mint: 'Mint', burn: 'Burn' } as const;
+
+/** Returns each total that the call moves, with the coin. */
+export function callAmounts({ funds = [], value }: Call): string[] {
+  const coin = value === '0' ? [] : [`Send ${amountOf({ amount: value })}`];
+  return [...funds.map((each) => `${VERBS[each.operation]} ${amountOf(each)}`), ...coin];
+}
+
+/** Short forms of a call's warnings and doubts, for a list. */
+const WARNINGS: Partial<Record<Schemas['Warning']['reason'], string>> = {
+  loses_control: 'Gives up control for good',
+  role_not_held: 'The address lacks this role',
+  unknown_role: 'The contract lacks this role',
+  zero_address: 'Sends funds to the zero address',
+  token_contract: 'Sends funds to a token contract',
+  retired_account: 'Sends funds to a retired account',
+  contract_creation: 'Unchecked code',
+  undecoded_call: 'Not decoded, could do anything',
+  upgrade: "Replaces the contract's code",
+  new_owner: "Changes the contract's owner",
+  unlimited_allowance: 'Gives access to the whole balance',
+  role_change: 'Changes a role',
+  unknown_payee: 'The recipient is not a payee',
+  unknown_effect: 'Its effect is unknown',
+  allowance: 'Lets a spender take funds',
+  moves_funds: 'Moves funds outside the token rules',
+};
+
+/** The gateway lists the worst warning first. */
+export function WorstWarning({ of = [] }: { of?: readonly Schemas['Warning'][] }): VNode | null {
+  const text = of.map(({ reason }) => WARNINGS[reason]).find(Boolean);
+  return text === undefined ? null : (
+    <small>
+      <strong>Warning:</strong> {text}
+    </small>
+  );
+}
+
+/** The totals that a call moves. They stand above its warnings, which can fill a phone's screen. */
+export function CallFunds({ of: call }: { of: Call }): VNode | null {
+  const amounts = callAmounts(call);
+  if (amounts.length === 0) return null;
+  return (
+    <section class="card stack">
+      {amounts.map((amount, at) => {
+        const { token, parties } = call.funds?.[at] ?? {};
+        return (
+          <div key={at}>
+            <Figure of={amount} />
+            {parties && <Text of={parties} />}
+            {token && (
+              <small>
+                Token <code>{token}</code>
+              </small>
+            )}
+          </div>
+        );
+      })}
+    </section>
+  );
+}
+
+export function CallTerms({
+  of: call,
+  more,
+  title = 'Request',
+}: {
+  of: Call;
+  more: Record<string, ComponentChildren>;
+  title?: string;
+}): VNode {
   const { to, toName, contractAddress, codeHash, value, data, dataBytes } = call;
   return (
     <>
@@ -43,15 +113,15 @@ export function CallTerms({ of: call, more }: { of: Call; more: Record<string, C
             </div>
           ))}
         </dl>
-        {dataBytes !== undefined && (
+        {data !== undefined && (
           <details>
-            <summary>All data, {dataBytes.toLocaleString('en')} bytes</summary>
+            <summary>All data, {dataBytes!.toLocaleString('en')} bytes</summary>
             <code class="whole">{data}</code>
           </details>
         )}
       </section>
       <section class="card stack">
-        <h2>Request</h2>
+        <h2>{title}</h2>
         <Facts of={more} />
       </section>
     </>
@@ -72,6 +142,16 @@ function statusFor(found: Found): readonly [Tone, string, string] {
   return ['warn', 'Outcome unknown', "Check the contract's state before you request the call again."];
 }
 
+export function CallStatus({ of: found }: { of: Found }): VNode {
+  const [tone, title, explanation] = statusFor(found);
+  return (
+    <Notice tone={tone} title={title}>
+      {sentences(explanation, 'revert' in found ? found.revert?.text : undefined)}
+      {'hash' in found && <Address of={found.hash} />}
+    </Notice>
+  );
+}
+
 export function CallOutcome({ id }: { id: string }): VNode {
   const { api } = useApp();
   const transaction = useLoad(
@@ -80,15 +160,7 @@ export function CallOutcome({ id }: { id: string }): VNode {
   );
   return (
     <Loaded from={transaction} what="the transaction">
-      {(found) => {
-        const [tone, title, explanation] = statusFor(found);
-        return (
-          <Notice tone={tone} title={title}>
-            {sentences(explanation, 'revert' in found ? found.revert?.text : undefined)}
-            {'hash' in found && <Address of={found.hash} />}
-          </Notice>
-        );
-      }}
+      {(found) => <CallStatus of={found} />}
     </Loaded>
   );
 }

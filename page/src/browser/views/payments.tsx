@@ -1,17 +1,18 @@
 import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
-import type { VNode } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { daysOf, type Fields, Form, Input, Select } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
-import { Badge, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
+import { Badge, Facts, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
 import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts, sentences } from '../ui/wording.ts';
+import { CallFunds, CallStatus, CallTerms } from './call.tsx';
 import { PayeeField } from './source.tsx';
-import { Terms } from './terms.tsx';
+import { sourceFacts, Terms } from './terms.tsx';
 
 type Status = readonly [tone: Tone, label: string, explanation: string];
 
@@ -27,6 +28,7 @@ const STATUSES: Readonly<Record<string, Status>> = {
   signed: IN_PROGRESS,
   sent: IN_PROGRESS,
   paid: ['good', 'Paid', 'The network has confirmed that the funds moved.'],
+  executed: ['good', 'Executed', 'The network has confirmed the call.'],
   minted: ['good', 'Minted', 'The network has confirmed that the tokens were created.'],
   reverted: ['bad', 'Not paid', 'The network refused the payment. Its reference can be used again.'],
   not_moved: ['bad', 'Not paid', 'The token moved nothing. The reference can be used again.'],
@@ -41,6 +43,10 @@ const STATUSES: Readonly<Record<string, Status>> = {
 
 type Found = Schemas['Transaction'] | Schemas['PaymentState'];
 const statusFor = (payment: Found): Status => STATUSES[statusOf(payment)] ?? UNKNOWN;
+
+/** A statement links to every transaction that moved funds, also to one that is no payment. */
+const isCall = ({ call, token, amount }: Schemas['Transaction']): boolean =>
+  call?.funds !== undefined || (token ?? amount) === undefined;
 
 const COLUMNS: Columns<Schemas['Transaction']> = {
   Reference: ({ id, reference }) => (
@@ -114,6 +120,7 @@ export function Outcome({ id, withTerms }: { id: string; withTerms?: boolean }):
   return (
     <Loaded from={payment} what="the payment">
       {(found) => {
+        if (!('restricted' in found) && isCall(found)) return <CallDetails transaction={found} />;
         const [tone, label, explanation] = statusFor(found);
         return (
           <>
@@ -145,14 +152,46 @@ export function Payment({ id }: { id: string }): VNode {
   );
 }
 
+function CallDetails({ transaction }: { transaction: Schemas['Transaction'] }): VNode {
+  const { call, from } = transaction;
+  const more = { ...sourceFacts({ account: from }), ...originFacts(transaction) };
+  return (
+    <>
+      <CallStatus of={transaction} />
+      {call && <CallFunds of={call} />}
+      {call ? (
+        <CallTerms of={call} more={more} title="Transaction" />
+      ) : (
+        <section class="card stack">
+          <h2>{transaction.private ? 'Private transaction' : 'Transaction'}</h2>
+          <Facts of={more} />
+        </section>
+      )}
+    </>
+  );
+}
+
 function Details({ payment }: { payment: Schemas['Transaction'] }): VNode {
-  const { from, user, approvers, approvalId, history, hash, settlement } = payment;
+  const { from, hash, settlement } = payment;
   const more = {
     'Payee received': payment.received !== payment.amount && plainAmounts(payment.receivedText ?? ''),
     Debited: plainAmounts(payment.debitedText ?? ''),
     'Network fee': payment.gasFee !== '0' && plainAmounts(payment.gasFeeText ?? ''),
     Cause: sentences(payment.revert?.text, payment.reason),
     'Settled by': settlement && <Text of={`${personText(settlement.by)}: ${settlement.reason}`} />,
+    ...originFacts(payment),
+    'Transaction ID': <Address of={hash} />,
+  };
+  return <Terms of={{ ...payment, account: from }} more={more} />;
+}
+
+function originFacts({
+  user,
+  approvers,
+  approvalId,
+  history,
+}: Schemas['Transaction']): Record<string, ComponentChildren> {
+  return {
     'Made by': <Person of={user} />,
     'Approved by': approvalId && (
       <a href={`#/approvals/${approvalId}`}>
@@ -160,7 +199,5 @@ function Details({ payment }: { payment: Schemas['Transaction'] }): VNode {
       </a>
     ),
     Date: history[0] && <Time of={history[0].at} />,
-    'Transaction ID': <Address of={hash} />,
   };
-  return <Terms of={{ ...payment, account: from }} more={more} />;
 }

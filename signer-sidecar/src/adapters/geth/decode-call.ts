@@ -1,55 +1,47 @@
 /** Decodes calldata by signatures that the signer trusts. A requester's own description is never used. */
+import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import type { CallArgument } from '@quorum-operator/common/contracts/call.ts';
 import { AbiCoder, FunctionFragment, id, type ParamType, ZeroHash } from 'ethers';
 import type { TransactionIntent } from '../../base/intent.ts';
-
-/** The functions of ERC-20, AccessControl, Ownable, Pausable and the common proxies. `amount` is in the token's unit. */
-const COMMON = new Map(
-  [
-    ...['transfer(address to, uint256 amount)', 'transferFrom(address from, address to, uint256 amount)'],
-    ...['approve(address spender, uint256 amount)', 'setApprovalForAll(address spender, bool approved)'],
-    ...['increaseAllowance(address spender, uint256 amount)', 'decreaseAllowance(address spender, uint256 amount)'],
-    'permit(address owner, address spender, uint256 amount, uint256 deadline, uint8 v, bytes32 r, bytes32 s)',
-    ...['mint(address to, uint256 amount)', 'burn(uint256 amount)', 'burnFrom(address from, uint256 amount)'],
-    ...['pause()', 'unpause()', 'multicall(bytes[] data)'],
-    ...['grantRole', 'revokeRole', 'renounceRole'].map((name) => `${name}(bytes32 role, address account)`),
-    ...['beginDefaultAdminTransfer(address newAdmin)', 'acceptDefaultAdminTransfer()'],
-    ...['transferOwnership(address newOwner)', 'acceptOwnership()', 'renounceOwnership()'],
-    ...['upgradeTo(address implementation)', 'upgradeToAndCall(address implementation, bytes data)'],
-    ...['changeAdmin(address newAdmin)', 'changeProxyAdmin(address proxy, address newAdmin)'],
-    ...[
-      'upgrade(address proxy, address implementation)',
-      'upgradeAndCall(address proxy, address implementation, bytes data)',
-    ],
-  ].map((signature) => {
-    const fragment = FunctionFragment.from(signature);
-    return [fragment.selector, fragment];
-  }),
-);
+import { type Effect, KNOWN_FUNCTIONS } from './known-functions.ts';
 
 /** Functions whose nested calls go to the same contract. */
 const CALLS_ITSELF = new Set(['multicall', 'upgradeToAndCall']);
-const MAX_DEPTH = 4;
+/** Limits the work for one call, whose nested data is decoded again at each level. Small calls can nest 70 deep. */
+const MAX_DECODED_BYTES = 512 * 1_024;
 const MAX_VALUES = 1_000;
 
 /** The ID of a role in AccessControl. */
 export const roleId = (name: string): string => (name === 'DEFAULT_ADMIN_ROLE' ? ZeroHash : id(name));
 
-export const ROLE_NAMES: ReadonlyMap<string, string> = new Map(
-  ['DEFAULT_ADMIN', 'MINTER', 'BURNER', 'PAUSER', 'UPGRADER'].map((name) => [roleId(`${name}_ROLE`), `${name}_ROLE`]),
-);
+const COMMON_ROLES = ['DEFAULT_ADMIN', 'MINTER', 'BURNER', 'PAUSER', 'UPGRADER'].map((name) => `${name}_ROLE`);
+
+/** Returns names by role ID. A name can come from the requester, because its hash proves it. */
+export const rolesById = (typed: readonly string[] = []): ReadonlyMap<string, string> =>
+  new Map([...COMMON_ROLES, ...typed].map((name) => [roleId(name), name]));
+
+/** The outer call, or a call in an argument. */
+export interface Step {
+  readonly name: string;
+  /** Absent for a function that the signer knows only from a policy. */
+  readonly effect: Effect | undefined;
+  /** The arguments of a known function by name, in lower case. An array's elements are joined with commas. */
+  readonly arguments: Readonly<Record<string, string>>;
+  /** Whether the account itself makes this call to the outermost contract. Otherwise its contract is unknown. */
+  readonly isOwn: boolean;
+}
 
 export interface DecodedValue extends Omit<CallArgument, 'text'> {
-  /** Set for an amount of the called contract's own token. */
-  readonly isAmount?: boolean;
+  /** Set for an argument of a known function. */
+  readonly of?: { readonly step: Step; readonly parameter: string } | undefined;
 }
 
 export interface DecodedCall {
   /** The outer function's signature. Absent for a creation, and if the data does not decode. */
   signature?: string;
   readonly values: DecodedValue[];
-  /** The outer and nested calls of common functions, with their arguments by name. */
-  readonly common: { readonly name: string; readonly arguments: Readonly<Record<string, string>> }[];
+  /** In the order of execution. Includes the calls whose values exceed the limit. */
+  readonly steps: Step[];
   /** The names of the values that hold bytes which did not decode. The whole calldata has an empty name. */
   readonly undecoded: string[];
 }
@@ -58,8 +50,9 @@ export interface DecodedCall {
 export function fragmentOf(data: string, signatures: ReadonlyMap<string, string>): FunctionFragment | undefined {
   const selector = data.slice(0, 10);
   const declared = signatures.get(selector);
+  const known = KNOWN_FUNCTIONS.get(selector);
   // The coder allocates a fixed array before it reads any data.
-  if (COMMON.has(selector) || declared === undefined || /\[\d{4}/.test(declared)) return COMMON.get(selector);
+  if (known !== undefined || declared === undefined || /\[\d{4}/.test(declared)) return known?.fragment;
   try {
     return FunctionFragment.from(declared);
   } catch {
@@ -78,62 +71,71 @@ function decodeExactly(types: readonly ParamType[], data: string): unknown[] | u
 }
 
 class Decoder {
-  readonly result: DecodedCall = { values: [], common: [], undecoded: [] };
+  readonly result: DecodedCall = { values: [], steps: [], undecoded: [] };
   readonly #signatures: ReadonlyMap<string, string>;
+  #bytesLeft = MAX_DECODED_BYTES;
 
   constructor(signatures: ReadonlyMap<string, string>) {
     this.#signatures = signatures;
   }
 
-  /** @param isOwn whether the call goes to the outermost contract */
-  call(data: string, path: string, depth: number, isOwn: boolean): void {
+  /** @param path empty for the outer call */
+  call(data: string, path: string, isOwn: boolean): void {
     const { result } = this;
-    const fragment = depth < MAX_DEPTH ? fragmentOf(data, this.#signatures) : undefined;
+    this.#bytesLeft -= data.length / 2;
+    const fragment = this.#bytesLeft >= 0 ? fragmentOf(data, this.#signatures) : undefined;
     const values = fragment && decodeExactly(fragment.inputs, `0x${data.slice(10)}`);
     if (fragment === undefined || values === undefined) {
-      if (depth > 0) result.values.push({ name: path, type: 'bytes', value: data });
+      if (path !== '') this.#show({ name: path, type: 'bytes', value: data });
       result.undecoded.push(path);
       return;
     }
-    if (depth === 0) result.signature = fragment.format();
-    else result.values.push({ name: path, type: 'call', value: fragment.format() });
-    if (COMMON.has(fragment.selector)) {
-      const named = fragment.inputs.map(({ name }, at) => [name, String(values[at]).toLowerCase()]);
-      result.common.push({ name: fragment.name, arguments: Object.fromEntries(named) });
-    }
-    this.list(fragment.inputs, values, path, depth, isOwn, isOwn && CALLS_ITSELF.has(fragment.name));
+    if (path === '') result.signature = fragment.format();
+    else this.#show({ name: path, type: 'call', value: fragment.format() });
+    const effect = KNOWN_FUNCTIONS.get(data.slice(0, 10))?.effect;
+    const named = effect ? fragment.inputs.map(({ name }, at) => [name, String(values[at]).toLowerCase()]) : [];
+    const step = { name: fragment.name, effect, arguments: Object.fromEntries(named), isOwn };
+    result.steps.push(step);
+    this.list(fragment.inputs, values, path, effect && step);
   }
 
-  list(
-    types: readonly ParamType[],
-    values: unknown[],
-    path: string,
-    depth: number,
-    isOwn = false,
-    callsItself = false,
-  ): void {
+  /** @param step the call that has these arguments, if its function is known */
+  list(types: readonly ParamType[], values: unknown[], path: string, step?: Step): void {
+    const callsItself = step?.isOwn === true && CALLS_ITSELF.has(step.name);
     const add = (type: ParamType, value: unknown, name: string): void => {
-      const { values: found, undecoded } = this.result;
-      if (found.length >= MAX_VALUES) {
-        if (found.length === MAX_VALUES) undecoded.push(name);
-        found[MAX_VALUES] = { name: '…', type: '', value: 'The remaining values are only in the data.' };
-      } else if (type.isTuple()) this.list(type.components, value as unknown[], name, depth);
+      if (type.isTuple()) this.list(type.components, value as unknown[], name);
       else if (type.isArray() && (value as unknown[]).length > 0)
         for (const [at, item] of (value as unknown[]).entries()) add(type.arrayChildren, item, `${name}[${at}]`);
-      else if (type.type === 'bytes' && value !== '0x') this.call(value as string, name, depth + 1, callsItself);
+      else if (type.type === 'bytes' && value !== '0x') this.call(value as string, name, callsItself);
       else {
         const text = type.isArray() ? '[]' : type.type === 'address' ? String(value).toLowerCase() : String(value);
-        found.push({ name, type: type.format(), value: text, isAmount: isOwn && type.name === 'amount' });
+        this.#show({ name, type: type.format(), value: text, of: step && { step, parameter: type.name } });
       }
     };
     for (const [at, type] of types.entries()) add(type, values[at], `${path && `${path}.`}${type.name || at + 1}`);
   }
+
+  #show(value: DecodedValue): void {
+    const { values, undecoded } = this.result;
+    if (values.length < MAX_VALUES) values.push(value);
+    else if (values.length === MAX_VALUES) {
+      undecoded.push(value.name);
+      values.push({ name: '…', type: '', value: 'The remaining values are only in the data.' });
+    }
+  }
 }
+
+/** The latest results for long data. The view, the doubts and the audit entry of one request all need them. */
+const recent = new BoundedMap<string, { signatures: ReadonlyMap<string, string>; result: DecodedCall }>(16);
+const MIN_CACHED_LENGTH = 8_192;
 
 /** @param data lower-case hex with 0x */
 export function decodeCall(data: string, signatures: ReadonlyMap<string, string>): DecodedCall {
+  const known = recent.get(data);
+  if (known?.signatures === signatures) return known.result;
   const decoder = new Decoder(signatures);
-  decoder.call(data, '', 0, true);
+  decoder.call(data, '', true);
+  if (data.length >= MIN_CACHED_LENGTH) recent.set(data, { signatures, result: decoder.result });
   return decoder.result;
 }
 
@@ -151,6 +153,6 @@ export function decodeConstructor(
   const { inputs } = FunctionFragment.from(`create(${given.types.join()})`);
   const values = decodeExactly(inputs, `0x${data.slice(codeOf(data, given).length)}`);
   if (values === undefined) decoder.result.undecoded.push('');
-  else decoder.list(inputs, values, '', 0);
+  else decoder.list(inputs, values, '');
   return decoder.result;
 }

@@ -1,5 +1,6 @@
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import { COIN, isPlainSymbol, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { cached } from '../../base/cached.ts';
 import { type ChainClient, callContract } from './chain.ts';
 import { isEvmFailure } from './node-errors.ts';
 import { withNodeTimeout } from './node-timeout.ts';
@@ -31,10 +32,22 @@ export async function readUnit(chain: ChainClient, token: string): Promise<Unit>
   };
 }
 
-/** Whether a contract has decimals, and does not declare ERC-721 through ERC-165. Throws RpcError. */
+/** Whether a contract declares ERC-721 through ERC-165. Throws RpcError. */
+async function isErc721(chain: ChainClient, token: string): Promise<boolean> {
+  return wordAt(await callGetter(chain, token, '0x01ffc9a780ac58cd'.padEnd(74, '0')), 0) === 1n;
+}
+
+/** Whether a contract has decimals, and is no ERC-721 token. Throws RpcError. */
 export async function isFungible(chain: ChainClient, token: string): Promise<boolean> {
-  const isNft = wordAt(await callGetter(chain, token, '0x01ffc9a780ac58cd'.padEnd(74, '0')), 0) === 1n;
-  return !isNft && (await readUnit(chain, token)).decimals !== undefined;
+  return !(await isErc721(chain, token)) && (await readUnit(chain, token)).decimals !== undefined;
+}
+
+/**
+ * Returns the first word of a getter's result, or undefined if the contract lacks the getter.
+ * @throws RpcError if no node answers in time
+ */
+export async function readWord(chain: ChainClient, contract: string, data: string): Promise<bigint | undefined> {
+  return wordAt(await withNodeTimeout(callGetter(chain, contract, data), TIMEOUT_MS), 0);
 }
 
 /** Returns the first three words of the result, or no bytes if the contract fails. */
@@ -74,6 +87,7 @@ export class TokenUnits {
   readonly #chain: ChainClient;
   readonly #now: () => number;
   readonly #entries = new BoundedMap<string, Entry>(MAX_TOKENS);
+  readonly #erc721 = new BoundedMap<string, () => Promise<boolean | undefined>>(MAX_TOKENS);
 
   /** @param chain must also serve private state */
   constructor(chain: ChainClient, now: () => number = () => performance.now()) {
@@ -93,6 +107,13 @@ export class TokenUnits {
     if (entry.expiresAt <= this.#now()) entry.reading = this.#refresh(token, entry);
     await entry.reading;
     return entry.unit;
+  }
+
+  /** Whether a token's numbers are token IDs, and not amounts. Never rejects: undefined means that no node answers. */
+  isErc721(token: string): Promise<boolean | undefined> {
+    const read = () => withNodeTimeout(isErc721(this.#chain, token), TIMEOUT_MS).catch(() => undefined);
+    if (!this.#erc721.has(token)) this.#erc721.set(token, cached(read, RETRY_MS));
+    return this.#erc721.get(token)!();
   }
 
   /** Stores a unit that the caller has just read. */

@@ -9,6 +9,7 @@ import type { ListedCall } from '../payments/call-view.ts';
 import type { Call } from '../payments/transfer.ts';
 import { mayBeMined } from '../transactions/rows.ts';
 import {
+  type AnyApproval,
   type Approval,
   type ApprovalState,
   type CallTerms,
@@ -55,7 +56,7 @@ const selectWith = (call: string): string => `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.nonce, signed.private_args AS private_send,
     coalesce(signed.address, a.address) AS payer, signed.unit, signed.reference AS paid_reference, ${isEnabled('a.user_id')} AS enabled,
     (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
-    CASE WHEN a.kind = 'call' THEN (SELECT json_strip_nulls(json_build_object('to', contract, 'creation', creation, ${call}))
+    CASE WHEN a.kind = 'call' THEN (SELECT json_strip_nulls(json_build_object('to', contract, 'creation', creation, 'roleNames', role_names, ${call}))
       FROM approval_calls WHERE approval_id = a.id) END AS call,
     (SELECT paying_until > clock_timestamp() FROM approval_runs WHERE approval_id = a.id) AS paying,
     (SELECT problem FROM approval_runs WHERE approval_id = a.id) AS run_problem,
@@ -217,6 +218,25 @@ export async function listApprovals(queries: Queries, page: ApprovalPage): Promi
   return rows.map(approvalOf);
 }
 
+/** Limits the data that one list decodes. */
+const LISTED_BYTES = 512 * 1_024;
+
+/** Reads the data of the listed calls. A call keeps only its start if it exceeds the limit, or was just erased. */
+export async function withCallData(queries: Queries, approvals: readonly ListedApproval[]): Promise<AnyApproval[]> {
+  let bytes = 0;
+  const ids = approvals.flatMap((approval) => {
+    if (approval.kind !== 'call' || bytes + approval.call.dataBytes > LISTED_BYTES) return [];
+    bytes += approval.call.dataBytes;
+    return approval.id;
+  });
+  const sql = 'SELECT approval_id AS id, data FROM approval_calls WHERE approval_id = ANY ($1::uuid[])';
+  const rows = ids.length === 0 ? [] : await queries.query<{ id: string; data: string | null }>(sql, [ids]);
+  return approvals.map((approval) => {
+    const data = rows.find(({ id }) => id === approval.id)?.data;
+    return approval.kind === 'call' && data ? { ...approval, call: { ...approval.call, data } } : approval;
+  });
+}
+
 export async function countPending(
   queries: Queries,
   { issuer, subject }: AuditActor,
@@ -263,9 +283,11 @@ export async function insertApproval(
 }
 
 export async function insertCall(queries: Queries, id: string, call: Call, rejectionKey: string): Promise<void> {
+  const creation = call.creation ? JSON.stringify(call.creation) : null;
   await queries.query(
-    'INSERT INTO approval_calls (approval_id, contract, data, creation, rejection_key) VALUES ($1, $2, $3, $4::text::jsonb, $5)',
-    [id, call.to ?? null, call.data, call.creation ? JSON.stringify(call.creation) : null, rejectionKey],
+    `INSERT INTO approval_calls (approval_id, contract, data, creation, rejection_key, role_names)
+     VALUES ($1, $2, $3, $4::text::jsonb, $5, $6)`,
+    [id, call.to ?? null, call.data, creation, rejectionKey, call.roleNames ?? null],
   );
 }
 

@@ -8,7 +8,7 @@ import { changedPayees } from '../payees/changed-addresses.ts';
 import { payeesOf } from '../payees/names.ts';
 import { withAccepted } from '../payments/acceptance.ts';
 import { withCreatedAddress } from '../payments/call-response.ts';
-import { callSummary, reviewCall } from '../payments/call-view.ts';
+import { outlineCall, reviewCall } from '../payments/call-view.ts';
 import { countOf, rowView, totalViews, UNRECORDED } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
@@ -41,7 +41,8 @@ import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './f
 import { objectionsTo } from './objections.ts';
 import { fileNextStep, knownObstacleOf, obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { doubtsOfRequest } from './request-doubts.ts';
-import { requestedTransfer } from './requested.ts';
+import { requestedCall, requestedTransfer } from './requested.ts';
+import { withCallData } from './rows.ts';
 import { type Current, countedVotes, isFullyApproved, underCurrentPolicies } from './state.ts';
 import { storedWarnings } from './warning-rows.ts';
 
@@ -157,9 +158,9 @@ async function reviewed(
   if (approval.kind === 'call') {
     const { call } = approval;
     const found =
-      'data' in call
-        ? await reviewCall(context, { ...approval, call })
-        : { call: await callSummary(context, approval), warnings: [] };
+      hasRows && 'data' in call
+        ? await reviewCall(context, requestedCall(context, { ...approval, call }))
+        : await outlineCall(context, approval);
     const doubts = 'data' in call ? await pendingDoubts(context, { ...approval, call }) : [];
     return {
       ...view,
@@ -239,7 +240,8 @@ export async function approvalViews(
     if (obstacle !== undefined && obstacle.httpStatus >= 500) hasNode = false;
     views.push(viewOf(approval, obstacle));
   }
-  return Promise.all(views.map((view, at) => reviewed(context, approvals[at]!, view, false)));
+  const listed = await withCallData(context.store, approvals).catch(throwDatabaseError);
+  return Promise.all(views.map((view, at) => reviewed(context, listed[at]!, view, false)));
 }
 
 function termsView(approval: AnyApproval): Partial<ApprovalView> & Pick<ApprovalView, 'private'> {

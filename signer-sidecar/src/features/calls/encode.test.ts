@@ -1,12 +1,16 @@
 import { AbiCoder, id, MaxUint256, ZeroHash } from 'ethers';
 import { expect, test } from 'vitest';
+import { roleId } from '../../adapters/geth/decode-call.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { recipientOf } from '../payees/names.ts';
 import { encodeArguments, parseSignature } from './encode.ts';
 
 const ADDRESS = '0x70997970C51812dc3A010C7d01b50e0d17dc79C8';
 const encode = (types: string, ...given: unknown[]) =>
-  encodeArguments(parseSignature(`f(${types})`, 'signature'), given, (text) => recipientOf({}, text, 'arguments'));
+  encodeArguments(parseSignature(`f(${types})`, 'signature'), given, {
+    address: (text) => recipientOf({}, text, 'arguments'),
+    role: roleId,
+  });
 
 function problemOf(run: () => unknown) {
   try {
@@ -29,7 +33,14 @@ test.each<[string, unknown, unknown]>([
   ['bytes32', 'DEFAULT_ADMIN_ROLE', ZeroHash],
   ['bytes', '0x', '0x'],
   ['string', ' [a, "b"] ', ' [a, "b"] '],
+  ['bytes32', 'L2_ROLE', id('L2_ROLE')],
   ['uint8[]', '[]', []],
+  // The values are those of cast 1.7.1.
+  ['string[]', "['north,east','west']", ['north,east', 'west']],
+  ['string[]', "['C:\\temp', C:\\temp]", ['C:\\temp', 'C:\\temp']],
+  ['string[]', `[O'Brien, Acme (UK) , 'say "hi"',""]`, ["O'Brien", 'Acme (UK)', 'say "hi"', '']],
+  ['string[][]', "[['a]',b],[]]", [['a]', 'b'], []]],
+  ['string[]', ['"a",', 'C:\\temp', ''], ['"a",', 'C:\\temp', '']],
   [
     'uint8[2][]',
     '[[1, 2],[3,4]]',
@@ -68,6 +79,13 @@ test.each<[string, unknown, string?, string?]>([
   ['string', '\ud800'],
   ['uint8[]', '1,2'],
   ['uint8[2]', '[1]'],
+  ...['["a,b]', "['a,b]", '[“a,b”]', '[‘a’]', '["a"b]', '["C:\\temp"]', '[a "b,c" d]', '[a(b,c)]', '[[a]]', '[,a]'].map(
+    (list): [string, string, string, string] => ['string[]', list, '2[0]', 'string'],
+  ),
+  ['string[]', '[a,b,]', '2[2]', 'string'],
+  ['string[]', '[a,b"]', '2[1]', 'string'],
+  ['string[]', '[a(,b]'],
+  ['string[]', '[a],[b]'],
   ['uint8[]', '[1,,2]', '2[1]', 'uint8'],
   ['(bool,string[])', '(true,["\\x"])', '2[1][0]', 'string'],
 ])('refuses the %s %j, and names its position and type', (type, given, argument = '2', argumentType = type) => {

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { roleId } from '../../adapters/geth/decode-call.ts';
 import { invalidParams, privateNotAvailable } from '../../base/errors.ts';
 import { privateArgs } from '../../base/private-args.ts';
 import { type Account, namedAccount } from '../accounts/accounts.ts';
@@ -68,12 +69,21 @@ function callOf({ to, code, signature, arguments: given }: CallBody, addressOf: 
     code === undefined ? signature! : (signature ?? 'constructor()').replace(/^\s*constructor/, 'create'),
     'signature',
   );
-  const values = encodeArguments(fragment, given, (text) => addressOf(text, 'arguments'));
+  const roles = new Set<string>();
+  const values = encodeArguments(fragment, given, {
+    address: (text) => addressOf(text, 'arguments'),
+    role(name) {
+      roles.add(name);
+      return roleId(name);
+    },
+  });
+  const roleNames = roles.size > 0 ? [...roles] : undefined;
   const data = (code?.toLowerCase() ?? fragment.selector) + values;
   if (data.length > 2 + 2 * MAX_PUBLIC_DATA_BYTES)
     throw wrong('arguments', `make the data longer than ${MAX_PUBLIC_DATA_BYTES} bytes`, 'Split the call.');
-  if (code === undefined) return { to: addressOf(to!, 'to'), data };
-  return { data, creation: { codeBytes: code.length / 2 - 1, types: fragment.inputs.map((type) => type.format()) } };
+  if (code === undefined) return { to: addressOf(to!, 'to'), data, roleNames };
+  const types = fragment.inputs.map((type) => type.format());
+  return { data, creation: { codeBytes: code.length / 2 - 1, types }, roleNames };
 }
 
 export function callRequestOf(

@@ -10,6 +10,7 @@ import type { PaymentContext } from '../payments/context.ts';
 import { termsText } from '../payments/holder.ts';
 import type { Examination, Payments } from '../payments/payments.ts';
 import { type Signable, transferIntent } from '../payments/transfer.ts';
+import { doubtsOfCall, nestedPayments } from './calls.ts';
 import { type Detector, type Examined, paymentIn } from './examined.ts';
 import { type PartyContext, partyDoubts, partyDoubtsOfEach } from './parties.ts';
 import { changedAddresses, mistakenRecipients } from './recipients.ts';
@@ -21,6 +22,7 @@ import { unrecordedDebits } from './unrecorded-debits.ts';
 const DETECTORS: readonly Detector[] = [
   mistakenRecipients,
   changedAddresses,
+  nestedPayments,
   similarRows,
   similarPayments,
   unrecordedDebits,
@@ -47,12 +49,13 @@ export async function examine(
   caller: Caller,
 ): Promise<Examination> {
   const request = { account, intent, payer: caller.identity, payment: paymentIn(intent) };
-  const [shared, repetition, ofParties] = await Promise.all([
+  const [shared, repetition, ofParties, ofCall] = await Promise.all([
     (transfer?.call === undefined ? transfer?.doubts : undefined) ?? findInBatch(context, request),
     transfer && repetitionOf(context, transfer, caller).catch(throwDatabaseError),
     partyDoubts(context, intent),
+    transfer?.call === undefined ? [] : doubtsOfCall(context, transfer),
   ]);
-  const found = [...shared.filter(({ reason }) => reason !== 'wrong_parties'), ...ofParties];
+  const found = [...shared.filter(({ reason }) => reason !== 'wrong_parties'), ...ofParties, ...ofCall];
   return {
     unnamed: repetition?.request,
     async settle(locked, id) {
@@ -78,8 +81,10 @@ export function doubtsFor(context: PaymentContext & PartyContext): Pick<Payments
       const isSingle = requests.length === 1 && requests[0]!.line === undefined;
       const found = isSingle ? [await findInBatch(context, requests[0]!)] : await findDoubts(context, requests);
       const ofParties = await partyDoubtsOfEach(context, requests);
+      // Approvers can read a call during an outage, because its signing asks the contract again.
+      const ofCall = transfers[0]?.call ? await doubtsOfCall(context, transfers[0]).catch(() => []) : [];
       return requests.flatMap(({ line, payment }, at) =>
-        [...found[at]!, ...ofParties[at]!].map((doubt) =>
+        [...found[at]!, ...ofParties[at]!, ...ofCall].map((doubt) =>
           line === undefined ? doubt : { ...doubt, line, message: `${termsText(context, payment!)}: ${doubt.message}` },
         ),
       );

@@ -9,7 +9,7 @@ import type { CallApproval, FileApproval } from '../approvals/approval.ts';
 import { type FileOutcomeContext, fileOutcomeOf, withoutAmounts } from '../approvals/file-outcome.ts';
 import { approvalById } from '../approvals/rows.ts';
 import { withPayeeNames } from '../payees/names.ts';
-import { callSummary } from '../payments/call-view.ts';
+import { outlineCall } from '../payments/call-view.ts';
 import type { ViewContext } from '../payments/context.ts';
 import { totalViews } from '../payments/file.ts';
 import {
@@ -53,6 +53,7 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
   // One connection serves all reads, so that no failover comes between them.
   const { head, stored, terms, last } = await store.transaction((queries) => readPage(queries, query));
   const events: SignerEvent[] = [];
+  const calls = new Map<string, Terms>();
   for (const event of stored) {
     const { type, address, subject, occurrence, micros } = event;
     const known = terms.get(subject ?? event.data.changeId!);
@@ -65,7 +66,10 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
     for (const name in data) data[name] ??= undefined;
     if (fields.amount) data.amountText = formatAmount(BigInt(fields.amount), unit ?? (await units.read(fields.token)));
     if (fields.totals) data.totals = await totalViews(context, fields.totals);
-    if (type.startsWith('call.') && !isUnrecorded) Object.assign(data, await callFields(context, subject!));
+    if (type.startsWith('call.') && !isUnrecorded) {
+      if (!calls.has(subject!)) calls.set(subject!, await callFields(context, subject!));
+      Object.assign(data, calls.get(subject!));
+    }
     const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, event.data]]));
     const timestamp = new Date(micros / 1_000).toISOString();
     events.push({
@@ -95,8 +99,8 @@ function withoutTerms(data: SignerEvent['data']): SignerEvent['data'] {
 
 async function callFields(context: FeedContext, id: string): Promise<Terms> {
   const approval = (await approvalById(context.store, id)) as CallApproval;
-  const { summary, toName } = await callSummary(context, approval);
-  return { callSummary: summary, contractName: toName };
+  const { call, warnings } = await outlineCall(context, approval);
+  return { callSummary: call.summary, contractName: call.toName, funds: call.funds, warning: warnings[0]?.message };
 }
 
 interface Page {

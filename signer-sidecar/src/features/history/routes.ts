@@ -1,3 +1,4 @@
+import { callView } from '@quorum-operator/common/contracts/call.ts';
 import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
 import { strandedStepField } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
@@ -29,6 +30,7 @@ import { strandedStep } from '../transactions/next-step.ts';
 import { checkNow } from '../transactions/private-outcomes.ts';
 import { amountFilters } from './amount-filters.ts';
 import { settlementSchema } from './settlement-routes.ts';
+import { signedCallOf } from './signed-call.ts';
 
 type HistoryContext = OutcomeContext & ViewContext & Pick<PaymentContext, 'sender'>;
 
@@ -56,6 +58,9 @@ const transactionResponse = z
     amount: z.string().optional().meta({ description: 'Base units, as a decimal string. Set like recipient.' }),
     reference: z.string().optional(),
     ...paymentFields,
+    call: callView.optional().meta({
+      description: 'Set for a public contract call or creation that is no token payment. Absent in a list.',
+    }),
     approvalId: z.uuid().optional(),
     approvers: z.array(userSchema).optional(),
     policyVersion: z.string().optional().meta({ description: 'SHA-256 of the policies that allowed the transaction.' }),
@@ -202,7 +207,8 @@ async function getTransaction(context: HistoryContext, { params, caller }: RestR
   if (access === 'state') {
     return { status: 200, body: await restrictedTransaction(context, transaction) };
   }
-  return { status: 200, body: (await responsesOf(context, [await withRevert(context, transaction)]))[0] };
+  const [response] = await responsesOf(context, [await withRevert(context, transaction)]);
+  return { status: 200, body: { ...response, call: await signedCallOf(context, transaction) } };
 }
 
 async function responsesOf(context: HistoryContext, views: readonly TransactionView[]): Promise<object[]> {

@@ -38,6 +38,8 @@ export interface Call {
   /** The whole calldata, or the creation code with its arguments. Hex with 0x. */
   readonly data: string;
   readonly creation?: TransactionIntent['creation'];
+  /** The roles that the requester wrote by name. */
+  readonly roleNames?: readonly string[] | undefined;
 }
 
 /** A validated contract call or creation. */

@@ -14,7 +14,7 @@ const warningSchema = z
       'rejected_before',
       'approval_revoked',
       ...(['undecoded_call', 'contract_creation', 'unlimited_allowance', 'allowance'] as const),
-      ...(['role_change', 'new_owner', 'upgrade'] as const),
+      ...(['role_change', 'new_owner', 'upgrade', 'moves_funds', 'unknown_effect'] as const),
     ]),
     message: z.string(),
     accepted: acceptedField,
