@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
+import { ChangeWatch } from '@quorum-operator/signer-sidecar/features/changes/watch.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import {
   ISSUER,
@@ -12,7 +13,7 @@ import {
 } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { pino } from 'pino';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Administrators, PASSWORD } from './administrators.ts';
 import { CHAIN, erc20, Treasury } from './treasury.ts';
 
@@ -298,6 +299,114 @@ describe.skipIf(postgresBinaries() === undefined)(
         expect(await send()).toMatchObject({ result: expect.stringMatching(/^0x/) });
         await treasury.rollOut([{ name: 'default' }]);
         await admins.agree((await admins.waiting('configuration', call.from)).id);
+      });
+    });
+
+    describe('a gateway that has not polled since a confirmation', () => {
+      const ROLES = ['transfer', 'call', 'send', 'sign', 'message', 'typed', 'approved', 'file'];
+      const approval = { above: '1000', count: 1, roles: ['approver'] };
+      const methods = ['eth_sendTransaction', 'eth_signTransaction', 'personal_sign', 'eth_signTypedData_v4'] as const;
+      const version = (roles: string[], address = OTHER, name = 'Acme GmbH'): Parameters<Treasury['declare']> => [
+        [
+          { name: 'payments', roles: ['payer', ...roles], tokens: [{ address: token, approval }] },
+          { name: 'signatures', roles: ['none', ...roles], methods: [...methods], receivers: [ACME] },
+        ],
+        { payees: [{ name, address }] },
+      ];
+
+      /** Stops the polling of both gateways, and returns the step that applies the version. */
+      async function prepare(...next: Parameters<Treasury['declare']>): Promise<() => Promise<Reply>> {
+        treasury.propose(...next);
+        const { id } = await admins.waiting('configuration');
+        await admins.confirm('adele', id);
+        const polling = vi.spyOn(ChangeWatch.prototype, 'refresh').mockResolvedValue();
+        onTestFinished(() => polling.mockRestore());
+        return () => admins.confirm('boris', id);
+      }
+
+      /** Applies a version while the request that `start` makes waits for the account's lock. */
+      async function applyDuring(apply: () => Promise<Reply>, start: () => Promise<Reply>): Promise<Reply> {
+        const waiting = async () =>
+          (await treasury.store.query("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'")).length;
+        const replies = await treasury.store.transaction(async (queries) => {
+          await queries.query('SELECT FROM nonces FOR UPDATE');
+          const reply = start();
+          await expect.poll(waiting).toBe(1);
+          const applied = apply();
+          // The confirmation waits for the batch too.
+          await expect.poll(waiting).toBe(2);
+          return [reply, applied];
+        });
+        return (await Promise.all(replies))[0]!;
+      }
+
+      beforeAll(async () => {
+        treasury.propose(...version(ROLES));
+        await admins.agree((await admins.waiting('configuration')).id);
+      });
+      afterAll(async () => {
+        treasury.propose(...rules(OTHER));
+        await admins.agree((await admins.waiting('configuration')).id);
+      });
+
+      test.each(ROLES)('refuses the role that the change has removed: %s', async (role) => {
+        const as = { gateway: 1, roles: [role] };
+        const from = treasury.account;
+        const transaction = { from, to: ACME, nonce: role === 'sign' ? '0xffff' : undefined };
+        const rpc = async (method: string, ...params: unknown[]) =>
+          (await treasury.rpc('alice', method, params, as)).error?.data.reason;
+        const large = { token, amount: '2000', reference: role };
+        const typed = { types: { EIP712Domain: [], Note: [] }, primaryType: 'Note', domain: {}, message: {} };
+        const requests: Record<string, () => Promise<Reply>> = {
+          approved: () => treasury.pay('alice', { ...large, receiver: OTHER, accept }, as),
+          file: () => {
+            const rows = [{ recipient: OTHER, amount: '0.0020', reference: role }];
+            return treasury.call('alice', '/v1/payment-files', { token, rows, accept }, as);
+          },
+        };
+        const waits = await requests[role]?.();
+        const apply = await prepare(...version(ROLES.slice(ROLES.indexOf(role) + 1)));
+        if (role !== 'file') await apply();
+        const attempts: Record<string, () => Promise<unknown>> = {
+          transfer: () => reasonOf(treasury.pay('alice', { token, receiver: OTHER, amount: '1', accept }, as)),
+          call: () => {
+            const call = { to: token, signature: 'transfer(address,uint256)', arguments: [OTHER, '1'], accept };
+            return reasonOf(treasury.call('alice', '/v1/calls', call, as));
+          },
+          send: () => rpc('eth_sendTransaction', transaction),
+          sign: () => rpc('eth_signTransaction', transaction),
+          message: () => rpc('personal_sign', '0x01', from),
+          typed: () => rpc('eth_signTypedData_v4', from, typed),
+          approved: () => reasonOf(approve('bob', waits!, { gateway: 1 })),
+          async file() {
+            const path = `/v1/approvals/${waits!.body.approval.id}/approve`;
+            const run = () => treasury.call('bob', path, { wait: 30, accept }, { gateway: 1 });
+            return (await applyDuring(apply, run)).body.errors[0]?.reason;
+          },
+        };
+        expect(await attempts[role]!()).toBe('policy_refused');
+        expect(await moved()).toEqual([]);
+      });
+
+      test("pays a payee's new address", async () => {
+        await (await prepare(...version([], THIRD)))();
+        await pay(1, 1);
+        expect(await moved()).toEqual([[THIRD, 1]]);
+      });
+
+      test('pays the new address for a request that was waiting for the lock', async () => {
+        await applyDuring(await prepare(...version([], ACME)), () => pay(2, 1));
+        expect(await moved()).toEqual([[ACME, 2]]);
+      });
+
+      test.each([
+        { name: 'Bolt AG', dryRun: true },
+        { name: 'Cargo Ltd', dryRun: false },
+      ])('knows a new payee, with dryRun $dryRun', async ({ name, dryRun }) => {
+        await (await prepare(...version([], OTHER, name)))();
+        const payment = { token, receiver: name, amount: '3', accept, dryRun };
+        expect((await treasury.pay('alice', payment, { gateway: 1 })).body.receiver).toBe(OTHER);
+        expect(await moved()).toEqual(dryRun ? [] : [[OTHER, 3]]);
       });
     });
 

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { isWebSocketHandshake } from '@quorum-operator/common/base/http-upgrade.ts';
 import type { DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
+import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import { invalidRequest } from './errors.ts';
 import type { Identity } from './identity.ts';
 import type { Checkable } from './quorum-check.ts';
@@ -33,6 +34,8 @@ export interface Caller extends Checkable {
   approver?: Caller | undefined;
   /** Set while an approved file is signed, instead of `access` and `approver`. */
   hold?: ApprovalHold | undefined;
+  /** The policy version that resolved the request's payees and found its doubts. See `ConfirmedRules`. */
+  rulesAtStart?: PolicySnapshot | undefined;
   /** The request's position among the transactions of one batch or WebSocket. */
   turn?: Turn | undefined;
   /** The client's address, taken from the socket. */

@@ -136,6 +136,7 @@ const rows: Row[] = [
   ['traceTimeout', errors.traceTimeout(), -32000, 200, 422, 'trace_timeout', true],
   ['tooManyTraces', errors.tooManyTraces(), -32005, 503, 503, 'overloaded', true],
   ['policiesNotLoaded', errors.policiesNotLoaded(), -32603, 503, 503, 'policies_not_loaded', true],
+  ['rulesChanged', errors.rulesChanged(), -32603, 503, 503, 'rules_changed', true],
   ['rateLimited', errors.rateLimited(3, 'subject'), -32005, 429, 429, 'rate_limited', true],
   ['rateLimited', errors.rateLimited(3, 'address'), -32005, 429, 429, 'rate_limited', true],
   ['overloaded', errors.overloaded(10), -32005, 503, 503, 'overloaded', true],

@@ -5,7 +5,7 @@ import type { PolicyFileStatus, SignerState, SignerStatus } from '@quorum-operat
 import { closedAccounts } from '@quorum-operator/common/policies/access.ts';
 import type { Logger } from 'pino';
 import type { Queries } from '../adapters/store/store.ts';
-import { policiesNotLoaded, throwDatabaseError } from '../base/errors.ts';
+import { policiesNotLoaded } from '../base/errors.ts';
 import type { Metrics } from '../base/metrics.ts';
 import { Enforcement } from '../features/changes/enforcement.ts';
 import type { ChangeServices } from '../features/changes/routes.ts';
@@ -86,14 +86,6 @@ export class GatewayConfiguration {
     });
     this.#watch = watch;
     return { ...context, refresh: () => watch.refresh() };
-  }
-
-  /**
-   * Await it before a payer's request. The watch polls only once a second, and a client that has seen a payee's new
-   * address confirmed at one gateway must not pay the former address at another.
-   */
-  async syncPayees(): Promise<void> {
-    if (this.policies.snapshot()?.ownPayees) await this.#watch?.syncPayees().catch(throwDatabaseError);
   }
 
   /** @throws RpcError while the policy file cannot be loaded, because the previous policies may be looser */

@@ -143,10 +143,6 @@ export async function startSigner(
     reportKey: service?.key,
     hasLedger: config.ledger.enabled,
   });
-  const withCurrentPayees = (route: RestRoute): RestRoute =>
-    route.scope === 'rpc://eth_sendTransaction'
-      ? { ...route, handle: (request) => configuration.syncPayees().then(() => route.handle(request)) }
-      : route;
   const written = overrides.chained && { log: overrides.chained, folder: tmpdir() };
   const demanded = (): Store => {
     database?.demand('cluster');
@@ -161,7 +157,7 @@ export async function startSigner(
     store,
     tickets,
     disabled: credentials?.disabled,
-    routes: routes.map(withCurrentPayees).map((route) => credentials?.guard(route) ?? route),
+    routes: routes.map((route) => credentials?.guard(route) ?? route),
     selfTests: (all) =>
       runSelfTests(
         { organization, queries: store, chain: forwarding.nodes, key: service?.key, audit: audit(), written },
@@ -220,7 +216,7 @@ function createSigner(
     policies,
     assertPolicies: () => configuration.assertCurrent(),
     assertMaySign: (account) => enforcement.assertMaySign(account),
-    beforeTransaction: () => configuration.syncPayees(),
+    rulesSource: enforcement,
     authorizers:
       accountOf(hsm) === undefined
         ? []

@@ -230,6 +230,13 @@ export const policiesNotLoaded = () =>
     'Retry. If the error persists, check the PoliciesLoaded condition of the HsmSigner (kubectl describe hsmsigner).',
   );
 
+export const rulesChanged = () =>
+  unavailable(
+    'rules_changed',
+    'a payee of this request, or the issuer of its token, changed while it was being checked; nothing was signed',
+    'Repeat the request.',
+  );
+
 // --- limits
 
 export const rateLimited = (retryAfterSeconds: number, limitedBy: 'subject' | 'address') =>

@@ -3,6 +3,7 @@
  * restarted with a new key, and after an old key is removed from the spec. See docs/adr/0041-a-rotation-is-verified-and-never-widens-access.md.
  */
 import type { Queries, Store } from '../../adapters/store/store.ts';
+import { RULES_VERSION } from '../policies/rules-version.ts';
 
 const lineageOf = (address: string): string =>
   `(SELECT coalesce(own.lineage, ARRAY[own.address]) FROM accounts own WHERE own.address = ${address})::text[]`;
@@ -19,13 +20,15 @@ export async function readLineage(queries: Queries, address: string): Promise<st
 /**
  * Excludes the account's other keys until the transaction ends. Call it directly after locking the key's row in
  * `nonces`. The lock does not block foreign keys.
+ * @returns the version of the confirmed rules. The statement that waits for the row in `nonces` would see the version from before its wait.
  */
-export async function lockLineage(queries: Queries, address: string): Promise<void> {
-  await queries.query(
-    `SELECT 1 FROM accounts WHERE ${inLineage('address', '$1')} ORDER BY address FOR NO KEY UPDATE`,
+export async function lockLineage(queries: Queries, address: string): Promise<string | undefined> {
+  const [row] = await queries.query<{ version: string }>(
+    `SELECT ${RULES_VERSION} AS version FROM accounts WHERE ${inLineage('address', '$1')} ORDER BY address FOR NO KEY UPDATE`,
     [address],
     'lineage-lock',
   );
+  return row?.version;
 }
 
 /** Merges the lineages of two registered keys, once their running batches have ended. */

@@ -60,6 +60,7 @@ export function requestApproval<Request extends Signable>(
         const transactionId = await holderOfKey(queries, identity, idempotencyKey);
         if (transactionId !== undefined) throw idempotencyConflict({ transactionId });
       }
+      await context.policies!.confirmed.check(locked, caller, intent);
       await checkReference(locked, intent);
       const doubts = await examination.settle(locked);
       await locked.funds.check(context.chain, { native: intent.cost });

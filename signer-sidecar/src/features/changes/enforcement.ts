@@ -8,7 +8,8 @@ import type { Account } from '../accounts/accounts.ts';
 import { type AcceptedIssuers, acceptedIssuersAt } from '../configuration/accepted-issuers.ts';
 import { type Configuration, compiledPolicies, hasAccount, isSame } from '../configuration/configuration.ts';
 import { snapshotWith } from '../payees/merge.ts';
-import { readOwnPayees, readPayeesVersion } from '../payees/rows.ts';
+import { readOwnPayees } from '../payees/rows.ts';
+import type { RulesSource } from '../policies/confirmed-rules.ts';
 import type { LoadedPolicies } from '../policies/engine.ts';
 import { readConfirmed } from './rows.ts';
 import { type QuorumSource, type QuorumState, readState } from './state.ts';
@@ -22,7 +23,7 @@ interface Reading {
   readonly ownPayees: readonly Payee[];
 }
 
-export class Enforcement {
+export class Enforcement implements RulesSource {
   readonly source: QuorumSource;
   /** Called when `acceptedIssuers` may have changed. */
   onChange: (() => void) | undefined;
@@ -41,14 +42,15 @@ export class Enforcement {
     if (isSame(state, this.#latest?.state)) return state;
     const confirmed = state.status.kind === 'off' ? undefined : await readConfirmed(queries, this.source.organization);
     const ownPayees = state.payeesVersion === null ? [] : await readOwnPayees(queries, this.source.organization);
-    if (number < (this.#latest?.number ?? 0)) return state;
+    // Concurrent requests read the same change, and compiling it once is enough.
+    if (number < (this.#latest?.number ?? 0) || isSame(state, this.#latest?.state)) return state;
     this.#latest = { number, state, confirmed, ownPayees, policies: confirmed && compiledPolicies(confirmed) };
     this.onChange?.();
     return state;
   }
 
-  async hasCurrentPayees(queries: Queries): Promise<boolean> {
-    return (await readPayeesVersion(queries, this.source.organization)) === this.#latest?.state.payeesVersion;
+  get rulesVersion(): string | undefined {
+    return this.#latest?.state.rulesVersion;
   }
 
   /** Returns undefined while the organization's own payees are needed and unknown. */

@@ -11,6 +11,7 @@ import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { pageQuery, reasonBody, unknownCursor } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE, AUDIT_SCOPE } from '../../base/scopes.ts';
+import { awaitAccountLock } from '../freezes/rows.ts';
 import { notAdministrator, toRefusal, userDeleted, userDisabled } from '../users/refusals.ts';
 import { findUser, isDeletedUser } from '../users/rows.ts';
 import { readMembers } from './member-rows.ts';
@@ -103,6 +104,9 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
   const { store, organization } = context;
   const respond = async (found: Change): Promise<RestResponse> => {
     await context.refresh();
+    // A batch that has read the former rules ends before the response. A failed wait cannot undo the change.
+    for (const { address } of found.state === 'applied' ? context.accounts.list() : [])
+      await awaitAccountLock(store, address).catch(() => undefined);
     return { status: 200, body: await changeView(store, found) };
   };
   return [

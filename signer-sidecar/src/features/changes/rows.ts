@@ -7,6 +7,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import { arranged, type Description, type Group, type Line } from '../../base/change-lines.ts';
 import { type Configuration, NO_CONFIGURATION } from '../configuration/configuration.ts';
 import type { SignerName } from '../configuration/rows.ts';
+import { RULES_VERSION } from '../policies/rules-version.ts';
 import { lockOrganization } from '../users/rows.ts';
 import type { StoredQuorum } from './status.ts';
 
@@ -25,6 +26,7 @@ export interface QuorumRows {
   /** The database's identity. */
   readonly database: string;
   readonly stored: StoredQuorum | null;
+  readonly rulesVersion: string;
   readonly declaredVersion: string | null;
   /** Hash of the organization's own payees. Null if it has never had any. */
   readonly payeesVersion: string | null;
@@ -36,7 +38,7 @@ export interface QuorumRows {
 
 export async function readQuorum(queries: Queries, { organization, signer }: SignerName): Promise<QuorumRows> {
   const [row] = await queries.query<QuorumRows>(
-    `SELECT id AS database,
+    `SELECT id AS database, ${RULES_VERSION} AS "rulesVersion",
        (SELECT json_build_object('record', record, 'database', database, 'signers', signers)
         FROM administrator_quorums WHERE organization = $1) AS stored,
        (SELECT version FROM declared_configurations WHERE organization = $1 AND signer = $2) AS "declaredVersion",

@@ -88,19 +88,6 @@ export class ChangeWatch {
     return this.#next;
   }
 
-  /**
-   * Resolves once the payees that any gateway confirmed before the call are in force here. A database that is not ready
-   * is skipped, because nothing is signed without it, and the payees are read before it is used again.
-   * @throws if the payees cannot be read
-   */
-  async syncPayees(): Promise<void> {
-    const { store } = this.#context;
-    if (!store.ready() || (await this.#enforcement.hasCurrentPayees(store))) return;
-    // Concurrent requests share one pass, which loads the payees but only logs a failure.
-    await this.refresh();
-    await this.#enforcement.read(store);
-  }
-
   async #pass(): Promise<void> {
     const { store } = this.#context;
     let state = await this.#enforcement.read(store);

@@ -1,7 +1,7 @@
 import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
 import { hexlify } from 'ethers';
 import type { HsmClient } from '../../adapters/hsm/types.ts';
-import type { Queries } from '../../adapters/store/store.ts';
+import type { Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import { throwDatabaseError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
@@ -9,7 +9,8 @@ import type { Account, Accounts } from '../accounts/accounts.ts';
 import { signatureHex, signDigest } from '../accounts/sign.ts';
 import { messageArguments } from '../audit/arguments.ts';
 import { auditEntry, typedDataPurpose } from '../audit/entry.ts';
-import { approved } from '../policies/authorizer.ts';
+import { unlockedAccount } from '../nonces/locked.ts';
+import { approved, type PolicyAuthorizer } from '../policies/authorizer.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import type { Signatures } from '../signing/signatures.ts';
 import { insertSignedAuthorization } from '../statements/authorization-rows.ts';
@@ -19,7 +20,8 @@ import { authorizationIn } from './token-authorization.ts';
 
 export interface MessageContext {
   readonly chainConfig: { chainId: number };
-  readonly store: Queries;
+  readonly store: Store;
+  readonly policies: PolicyAuthorizer | undefined;
   readonly accounts: Accounts;
   readonly authorization: Authorization;
   readonly signatures: Signatures;
@@ -78,6 +80,10 @@ function signed(
   digestOf: () => Uint8Array,
 ): Promise<string> {
   return context.authorization.auditingRefusals(caller, account, intent, async () => {
+    if (context.store.ready())
+      await context.policies?.confirmed
+        .check(unlockedAccount(context, account), caller, intent)
+        .catch(throwDatabaseError);
     const origin = approved(await context.authorization.authorize(caller, account, intent));
     const digest = digestOf();
     context.assertUsable();

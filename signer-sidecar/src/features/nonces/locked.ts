@@ -17,6 +17,8 @@ export class LockedAccount {
   readonly spending: DaySpending;
   readonly funds: Funds;
   readonly address: string;
+  /** The version of the confirmed rules, as read with the lock. */
+  readonly rulesVersion: string | undefined;
   /** The records of the batch's admitted transactions, by id. */
   readonly records = new Map<string, TransactionRecord>();
   /** See `areNewReferences`. */
@@ -28,9 +30,10 @@ export class LockedAccount {
   readonly #reads = new Map<string, Promise<unknown>>();
 
   /** @param address the account, whose row in `nonces` is locked */
-  constructor(queries: Transaction, address: string) {
+  constructor(queries: Transaction, address: string, rulesVersion?: string) {
     this.queries = queries;
     this.address = address;
+    this.rulesVersion = rulesVersion;
     this.spending = new DaySpending(queries, address);
     this.funds = new Funds(queries, address);
   }
@@ -75,8 +78,7 @@ export async function lockedChange<T>(
   const seed = await chainNonce(context.chain, address);
   return auditedChange(context, async (queries, record) => {
     await lockNonce(queries, address, seed);
-    await lockLineage(queries, address);
-    return work(new LockedAccount(queries, address), record);
+    return work(new LockedAccount(queries, address, await lockLineage(queries, address)), record);
   });
 }
 

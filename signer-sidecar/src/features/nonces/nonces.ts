@@ -223,12 +223,12 @@ export class NonceAllocator {
   }
 
   async #decide(queries: Transaction, address: string, batch: QueuedRequest[], lock: NonceState): Promise<Decided> {
-    await lockLineage(queries, address);
+    const rulesVersion = await lockLineage(queries, address);
     const { next, floor } = lock;
     const first = Math.max(next, floor);
     const { decisions, repeats } = await claimKeys(queries, batch);
     const fresh = batch.filter((waiting) => !decisions.has(waiting) && !repeats.has(waiting));
-    const account = new LockedAccount(queries, address);
+    const account = new LockedAccount(queries, address, rulesVersion);
     await account.findNewReferences(fresh.flatMap(({ request }) => request.reference ?? []));
     await account.findIdentical(fresh.flatMap(({ request }) => request.unnamed ?? []));
     const prepared = await prepareInOrder(fresh, first, decisions, account);

@@ -12,12 +12,6 @@ export async function readOwnPayees(queries: Queries, organization: string): Pro
   return JSON.parse(row?.document ?? '[]');
 }
 
-export async function readPayeesVersion(queries: Queries, organization: string): Promise<string | null> {
-  const sql = 'SELECT version FROM own_payees WHERE organization = $1';
-  const [row] = await queries.query<{ version: string }>(sql, [organization]);
-  return row?.version ?? null;
-}
-
 export async function putOwnPayees(
   queries: CheckedQueries,
   organization: string,

@@ -103,10 +103,11 @@ export class ApprovedRun {
     const attempts = await attemptsOf(context.store, address, unsigned);
     const rows = unsigned.filter(({ reference }) => !attempts.get(reference)?.holds);
     if (rows.length === 0) return true;
+    await context.policies?.confirmed.load();
     const due = {
       rows,
       totals: file!.totals,
-      payer: this.#payer,
+      payer: context.policies?.confirmed.begin(this.#payer) ?? this.#payer,
       approval: { id, approvers: countedVotes(this.#request) },
     };
 

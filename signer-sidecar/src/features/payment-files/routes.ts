@@ -51,8 +51,10 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
         },
         207: { description: 'The run has ended, and not every row is paid.', body: paymentFile },
       },
-      async handle({ body, caller, isDraining }) {
+      async handle({ body, caller: sender, isDraining }) {
         context.assertUsable();
+        await context.policies?.confirmed.load();
+        const caller = context.policies?.confirmed.begin(sender) ?? sender;
         const { dryRun, wait, run } = body;
         const sheet = sheetOf(body);
         return respond(sheet.rows.length, async () => {

@@ -7,6 +7,7 @@ import { type ApprovalRule, approvalRequired, databaseError, policyRefused, RpcE
 import type { Intent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
 import type { Permit, PolicyCaller } from './check.ts';
+import type { CheckedAccount, CheckedCaller, ConfirmedRules } from './confirmed-rules.ts';
 import type { PolicyEngine } from './engine.ts';
 import type { PolicyHistory } from './history.ts';
 import type { DaySpending } from './spending.ts';
@@ -24,17 +25,19 @@ export interface NeedsApproval {
 }
 
 /** The daily totals of an account, within the database transaction that holds its lock. */
-type Totals = { readonly queries: Transaction; readonly spending: DaySpending };
+type Totals = CheckedAccount & { readonly queries: Transaction; readonly spending: DaySpending };
 
 /** Applies the policies. Every refusal is an RpcError that names the policy, the rule and the policy version. */
 export class PolicyAuthorizer {
   readonly engine: PolicyEngine;
   readonly history: PolicyHistory;
+  readonly confirmed: ConfirmedRules;
   readonly #units: TokenUnits;
 
-  constructor(engine: PolicyEngine, history: PolicyHistory, units: TokenUnits) {
+  constructor(engine: PolicyEngine, history: PolicyHistory, units: TokenUnits, confirmed: ConfirmedRules) {
     this.engine = engine;
     this.history = history;
+    this.confirmed = confirmed;
     this.#units = units;
   }
 
@@ -66,7 +69,8 @@ export class PolicyAuthorizer {
    * Returns the first permit whose budgets cover a transaction, without charging them or checking its approvals.
    * Policies are evaluated again, because the cost is now known and they may have changed.
    */
-  async choose(locked: Totals, caller: PolicyCaller, account: Account, intent: Intent): Promise<Granted> {
+  async choose(locked: Totals, caller: CheckedCaller, account: Account, intent: Intent): Promise<Granted> {
+    await this.confirmed.check(locked, caller, intent);
     const { snapshot, verdict } = this.#check(caller, account, intent);
     await this.history.store(snapshot, locked.queries.apart);
     try {

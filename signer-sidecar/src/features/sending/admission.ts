@@ -31,6 +31,7 @@ export async function admit(
   { body: estimated, withHeadroomAt, forEmptyPayee, examination }: Prepared,
   { locked, id, nonce }: Reserved,
 ): Promise<Admitted | NeedsApproval> {
+  await context.policies?.confirmed.check(locked, caller, intent);
   await context.freezes.check(account, locked.queries);
   const lost = intent.approval && (await lostApproval(locked, intent.approval));
   if (lost) return lost;

@@ -36,7 +36,9 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
     const origin = approved(await context.authorization.authorize(caller, account, intent));
     const prepared = approved(await prepareInTurn(context, { request, account, caller, intent }));
     const { body: estimated, withHeadroomAt, forEmptyPayee, privateSend, examination } = prepared;
-    const doubts = await examination.settle(unlockedAccount(context, account));
+    const unlocked = unlockedAccount(context, account);
+    await context.policies?.confirmed.check(unlocked, caller, intent).catch(throwDatabaseError);
+    const doubts = await examination.settle(unlocked);
     const larger = withHeadroomAt(nonce);
     // The whole gas limit is charged to the daily limit without a refund, so headroom is added only where gas is free.
     const free = larger !== undefined && costOf(larger) === costOf(estimated) ? larger : undefined;

@@ -102,6 +102,7 @@ export async function dryRunVerdict(
   const unlocked = unlockedAccount(context, account);
   let granted: Granted | undefined;
   const decide = async (): Promise<Decision> => {
+    await policies?.confirmed.check(unlocked, caller, intent);
     granted = await policies?.screen(caller, account, intent);
     await freezes.check(account);
     const priced = await context.payments.simulateInTurn(transfer, caller);

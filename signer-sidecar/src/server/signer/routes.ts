@@ -49,17 +49,28 @@ export interface RouteParts {
 export function signerRoutes({ context, tickets, changes, users, reportKey, hasLedger }: RouteParts): RestRoute[] {
   const { store, organization } = context;
   const named = (feature: RestRoute[]): RestRoute[] => feature.map((route) => namingUsers(context, route));
+  const confirmed = context.policies?.confirmed;
+  const byConfirmedRules = (feature: RestRoute[]): RestRoute[] =>
+    feature.map((route) => ({
+      ...route,
+      async handle(request) {
+        if (route.method === 'GET') await confirmed?.load();
+        return (
+          confirmed?.serve(request.caller, (caller) => route.handle({ ...request, caller })) ?? route.handle(request)
+        );
+      },
+    }));
   const authenticate = (caller: Caller, method: string): Promise<string[]> =>
     context.authorization.authenticate(caller, context.accounts.known()[0]!, { kind: 'message', method });
   const quorum = users && new Quorum(changes, users.organization);
   // Reports, policies and the audit log get no names, because they are signed or hashed as they are.
   const routes = [
     named(accountRoutes(context)),
-    named(approvalRoutes(context, fileApprover(context))),
+    named(byConfirmedRules(approvalRoutes(context, fileApprover(context)))),
     [assetRoute(context)],
     auditRoutes(store),
     named(balanceRoutes(context)),
-    named(callRoutes(context)),
+    named(byConfirmedRules(callRoutes(context))),
     quorum ? named(changeRoutes(changes, quorum)) : [],
     users ? named(credentialRoutes(users, authenticate)) : [],
     databaseRoutes(context),
@@ -67,7 +78,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     named(freezeRoutes(context)),
     ledgerRoutes(store, organization, hasLedger),
     paymentFileRoutes(context),
-    payeeRoutes(context),
+    byConfirmedRules(payeeRoutes(context)),
     quorum ? named(proposalRoutes(proposalVotes({ ...changes, policies: context.policies, authenticate }))) : [],
     policyRoutes(store, organization),
     named(replacementRoutes(context)),
@@ -76,7 +87,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     statementRoutes(context),
     ticketRoutes(tickets),
     named(transactionRoutes(context)),
-    named(transferRoutes(context)),
+    named(byConfirmedRules(transferRoutes(context))),
   ].flatMap((feature) => feature.map((route) => quorum?.protect(route) ?? withoutQuorum(route)));
   routes.push(namingUsers(context, callerRoute(store, organization, routes)));
   return [...routes, openApiRoute(routes)];

@@ -39,6 +39,7 @@ import { NonceAllocator } from '../../features/nonces/nonces.ts';
 import { ApprovedRuns, type FileContext } from '../../features/payment-files/approved-runs.ts';
 import { openPayments } from '../../features/payments/payments.ts';
 import { PolicyAuthorizer } from '../../features/policies/authorizer.ts';
+import { ConfirmedRules, type RulesSource } from '../../features/policies/confirmed-rules.ts';
 import type { PolicyEngine } from '../../features/policies/engine.ts';
 import { PolicyHistory } from '../../features/policies/history.ts';
 import type { RepairOptions } from '../../features/repair/context.ts';
@@ -92,8 +93,7 @@ export interface SignerParts {
   assertPolicies?: () => void;
   /** See `Enforcement`. */
   assertMaySign?: (account?: Account) => void;
-  /** Awaited before a JSON-RPC request for a transaction is served. */
-  beforeTransaction?: () => Promise<void>;
+  rulesSource?: RulesSource;
   onRefusal?: (rule: string) => void;
   /** Checked in this order before anything is signed, after the policies. */
   authorizers?: readonly Authorizer[];
@@ -170,7 +170,14 @@ export class Signer {
     const freezes = new Freezes(store, this.#parts.assertMaySign);
     const comparison = new NonceComparison({ store, chain, audit, accounts: this.accounts, freezes, log, onForeign });
     const units = new TokenUnits(state ?? chain);
-    const policies = engine && new PolicyAuthorizer(engine, new PolicyHistory(store, organization, engine), units);
+    const policies =
+      engine &&
+      new PolicyAuthorizer(
+        engine,
+        new PolicyHistory(store, organization, engine),
+        units,
+        new ConfirmedRules(store, engine, this.#parts.rulesSource),
+      );
     const context = {
       ...{ chainConfig, node, organization, hsm, store, chain, state, privates, log },
       ...{ accounts: this.accounts, audit, refusals, freezes, units, policies },
@@ -246,7 +253,8 @@ export class Signer {
 
   async handle(method: LocalMethod, params: unknown, caller: Caller): Promise<unknown> {
     try {
-      return await this.#handle(method, params, caller);
+      const serve = (each: Caller): Promise<unknown> => this.#handle(method, params, each);
+      return await (this.context.policies?.confirmed.serve(caller, serve) ?? serve(caller));
     } catch (error) {
       const { reason, account }: { reason?: unknown; account?: unknown } = error instanceof RpcError ? error.data : {};
       if (reason === 'unknown_account' || reason === 'retired_account') {
@@ -262,10 +270,8 @@ export class Signer {
       case 'eth_accounts':
         return this.accounts.list().map(({ address }) => address);
       case 'eth_sendTransaction':
-        await this.#parts.beforeTransaction?.();
         return (await sendTransaction(this.context, params, caller)).hash;
       case 'eth_signTransaction':
-        await this.#parts.beforeTransaction?.();
         return signTransactionOnly(this.context, params, caller);
       case 'eth_sign':
       case 'personal_sign':
