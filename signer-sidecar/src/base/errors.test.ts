@@ -60,6 +60,7 @@ const rows: Row[] = [
   ['pinNotRandom', errors.pinNotRandom(), -32000, 409, 409, 'pin_not_random', false],
   ['tooFewAdministrators', errors.tooFewAdministrators(2, 1), -32000, 409, 409, 'too_few_administrators', false],
   ['accountFrozen', errors.accountFrozen('default', 'noon'), -32001, 403, 403, 'account_frozen', false],
+  ['usersNotRead', errors.usersNotRead(), -32603, 503, 503, 'database_unavailable', true],
   ['gatewayOutdated', errors.gatewayOutdated(), -32603, 503, 503, 'database_unavailable', true],
   ['referenceConflict', errors.referenceConflict({ approvalId: 'a' }), -32000, 409, 409, 'reference_conflict', false],
   ['notReplaceable', errors.notReplaceable('it is mined', 'Read it.'), -32000, 409, 409, 'not_replaceable', false],

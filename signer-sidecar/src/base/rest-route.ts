@@ -50,6 +50,8 @@ interface RouteFields<Body> {
   administrator?: 'notRequired' | 'requiredIfAnyExists';
   /** Set if the handler verifies a password, session, invitation code or PIN, and refuses disabled users itself. */
   verifiesUser?: true | ((body: Body) => boolean);
+  /** Set if the handler signs and stops nothing. It then needs no queries for a failover; see features/stops. */
+  signs?: true;
   /** Accepts more issuers than other routes do. See `AcceptedIssuers`. */
   issuersFor?: 'votes' | 'recovery' | undefined;
   body?: z.ZodType<Body>;

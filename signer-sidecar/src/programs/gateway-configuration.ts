@@ -44,7 +44,7 @@ export class GatewayConfiguration {
   }
 
   start(
-    { store, audit, node, accounts, units, policies, log }: SignerServices,
+    { store, audit, node, accounts, units, policies, freezes, log }: SignerServices,
     issuers: FollowedIssuers,
     configuredAt: number = Date.now(),
   ): ChangeServices {
@@ -56,6 +56,7 @@ export class GatewayConfiguration {
       node,
       accounts,
       units,
+      awaitRestored: () => freezes.awaitRestored(),
       gasHasPrice: () => this.#file.snapshot()?.minGasPrice !== undefined,
       formerPayees: async (queries: Queries) => (await policies?.history.payees.declarations(queries)) ?? [],
     };

@@ -25,6 +25,7 @@ import { insertUserEvent } from '../features/events/users.ts';
 import { ControlsWatch } from '../features/freezes/controls.ts';
 import { tesseraStatesFile } from '../features/ledger/network-tesseras.ts';
 import type { RepairOptions } from '../features/repair/context.ts';
+import { keepingStops } from '../features/stops/route-guard.ts';
 import { Tickets } from '../features/tickets/tickets.ts';
 import { KeyOpening } from '../features/unsealing/opening.ts';
 import type { DisabledUsers } from '../features/users/disabled-users.ts';
@@ -119,7 +120,7 @@ export async function startSigner(
     log,
     overrides,
   };
-  const signer: Signer = createSigner(parts, configuration, () => credentials!);
+  const signer: Signer = createSigner(parts, configuration, () => credentials);
   registerAccountTokenMetrics(hsm, metrics);
   metrics.gauge('quorum_signer_database_up', '1 if the database is reachable.', () => (store.ready() ? 1 : 0));
   const credentials = startCredentials(parts, signer);
@@ -157,7 +158,7 @@ export async function startSigner(
     store,
     tickets,
     disabled: credentials?.disabled,
-    routes: routes.map((route) => credentials?.guard(route) ?? route),
+    routes: routes.map((route) => keepingStops(credentials?.guard(route) ?? route, signer.recovery)),
     selfTests: (all) =>
       runSelfTests(
         { organization, queries: store, chain: forwarding.nodes, key: service?.key, audit: audit(), written },
@@ -185,7 +186,7 @@ export async function startSigner(
 function createSigner(
   { config, signerConfig, forwarding, database, store, hsm, service, metrics, log, overrides }: SignerParts,
   configuration: GatewayConfiguration,
-  credentials: () => Credentials,
+  credentials: () => Credentials | undefined,
 ): Signer {
   const { policies, enforcement } = configuration;
   const { nodes, privates, state } = forwarding;
@@ -217,14 +218,15 @@ function createSigner(
     assertPolicies: () => configuration.assertCurrent(),
     assertMaySign: (account) => enforcement.assertMaySign(account),
     rulesSource: enforcement,
+    onRestored: () => Promise.all([enforcement.read(store), credentials()?.refresh()]),
     authorizers:
       accountOf(hsm) === undefined
         ? []
         : [
             {
-              authorize: (caller) => credentials().access.authorize(caller),
-              recheckOf: (caller) => credentials().access.recheckOf(caller),
-              holdLogin: (caller, milliseconds) => credentials().access.holdLogin(caller, milliseconds),
+              authorize: (caller) => credentials()!.access.authorize(caller),
+              recheckOf: (caller) => credentials()!.access.recheckOf(caller),
+              holdLogin: (caller, milliseconds) => credentials()!.access.holdLogin(caller, milliseconds),
             },
           ],
     onRefusal: (rule) => metrics.policyRefusal(rule),
@@ -235,7 +237,7 @@ function createSigner(
 }
 
 function startCredentials(
-  { config, signerConfig, store, hsm, metrics, log }: SignerParts,
+  { config, signerConfig, database, store, hsm, metrics, log }: SignerParts,
   { context }: Signer,
 ): Credentials | undefined {
   const account = accountOf(hsm);
@@ -243,6 +245,7 @@ function startCredentials(
   const node = { ...config.node, name: context.node };
   return openCredentials({
     ...{ node, signer: signerConfig, store, hsm: account, audit: context.audit, metrics, log },
+    readStore: database?.forBackup,
     onEntry: (queries, entry) => insertUserEvent(queries, entry, context.accounts.all()[0]!.address),
   });
 }

@@ -47,6 +47,7 @@ import { sql as acceptedDoubts } from './migrations/0047-accepted-doubts.ts';
 import { sql as privateTerms } from './migrations/0048-private-terms.ts';
 import { sql as comparedNonces } from './migrations/0049-compared-nonces.ts';
 import { sql as callOutcomes } from './migrations/0050-call-outcomes.ts';
+import { sql as stops } from './migrations/0051-stops.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -110,6 +111,7 @@ const migrations: Migration[] = [
   { version: 48, name: 'private-terms', sql: privateTerms },
   { version: 49, name: 'compared-nonces', sql: comparedNonces },
   { version: 50, name: 'call-outcomes', sql: callOutcomes },
+  { version: 51, name: 'stops', sql: stops },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

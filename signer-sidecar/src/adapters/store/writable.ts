@@ -20,3 +20,6 @@ export async function assertWritable(queries: Queries, wasFull: boolean): Promis
 
 /** Identifies the running server. A promoted replica has its own start time. */
 export const SERVER = 'extract(epoch FROM pg_postmaster_start_time())::text';
+
+/** SQL: a gateway has yet to restore what this server may have lost. See features/nonces/failover.ts. */
+export const IS_UNCHECKED: string = `EXISTS (SELECT 1 FROM gateways WHERE server <> ${SERVER})`;

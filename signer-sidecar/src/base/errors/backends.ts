@@ -63,6 +63,14 @@ export const databaseUnavailable = (cause: unknown) =>
         { cause },
       );
 
+/** A gateway without the list of disabled users treats every user as one. */
+export const usersNotRead = () =>
+  unavailable(
+    'database_unavailable',
+    "this gateway has not yet read from the signer's database which users are disabled",
+    'Retry. If the error persists, check the conditions of the HsmSigner (kubectl describe hsmsigner).',
+  );
+
 /** Has the reason of an unavailable database, because the remedy is the same: a retry reaches another gateway. */
 export const gatewayOutdated = () =>
   unavailable(

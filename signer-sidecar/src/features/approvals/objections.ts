@@ -28,7 +28,7 @@ function contentOf(isFile: boolean): string {
        FROM approval_requests LEFT JOIN approval_calls ON approval_id = id WHERE id = $1`;
 }
 
-export async function recordRejection(queries: Queries, { id, kind }: AnyApproval): Promise<void> {
+export async function recordRejection(queries: Queries, { id, kind }: Pick<AnyApproval, 'id' | 'kind'>): Promise<void> {
   await queries.query(
     `INSERT INTO rejected_payments SELECT $1::uuid, recipient, key, now() FROM (${contentOf(kind === 'file')}) AS content`,
     [id],

@@ -164,6 +164,7 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
     route({
       method: 'POST',
       path: '/v1/approvals/{id}/approve',
+      signs: true,
       quorum: 'notNeeded',
       scope: WRITE_SCOPE,
       enrolledOnly: true,

@@ -22,8 +22,8 @@ export interface DumpHeader {
 /** A row with a signed transaction has up to 256 KiB, and the heap holds a batch twice. */
 const ROWS_AT_ONCE = 100;
 
-/** Left out of the dump. The ledger is the largest part and can be rebuilt from the chain. Gateways register again, and triggers add up the totals. */
-const REBUILT = /^ledger_|^(gateways|amount_totals)$/;
+/** Left out of the dump. The ledger is the largest part and can be rebuilt from the chain. Gateways register again, `stops` serves only a failover, and triggers add up the totals. */
+const REBUILT = /^ledger_|^(gateways|stops|amount_totals)$/;
 
 /**
  * @param queries a transaction that began with BEGIN_DUMP

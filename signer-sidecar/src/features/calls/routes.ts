@@ -40,6 +40,7 @@ export function callRoutes(context: TransferContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/calls',
+      signs: true,
       quorum: 'notNeeded',
       scope: 'rpc://eth_sendTransaction',
       verifiesUser: ({ dryRun }) => !dryRun,

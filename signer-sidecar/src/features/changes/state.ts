@@ -22,6 +22,8 @@ export interface ChangeContext extends AuditedStore, QuorumSource {
   readonly node: string;
   readonly accounts: Accounts;
   readonly units: TokenUnits;
+  /** See `Freezes.awaitRestored`. */
+  readonly awaitRestored: () => Promise<void>;
   readonly gasHasPrice: () => boolean;
   /** Returns the payees of all versions that gateways have enforced. */
   readonly formerPayees: (queries: Queries) => Promise<readonly Payee[]>;

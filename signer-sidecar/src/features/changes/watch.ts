@@ -128,7 +128,9 @@ export class ChangeWatch {
     return waitingChanges(store, organization);
   }
 
-  #inTransaction(work: (transaction: QuorumTransaction) => Promise<void>): Promise<void> {
+  async #inTransaction(work: (transaction: QuorumTransaction) => Promise<void>): Promise<void> {
+    // On a server that lacks a veto, the same change would be opened again.
+    await this.#context.awaitRestored();
     return inQuorumTransaction(this.#context, gatewayOrigin(this.#context), work);
   }
 }

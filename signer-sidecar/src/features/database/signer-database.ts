@@ -51,7 +51,7 @@ export class SignerDatabase {
    * Tessera, and so the node, could not start.
    */
   readonly beforeComparison: Store;
-  /** Also usable while the database is closed. For backups, which only read. */
+  /** Also usable while the database is closed. For backups and the list of disabled users, which only read. */
   readonly forBackup: Store;
   /** Awaited before the gateway begins to use a database, in the transaction that checks its identity. */
   beforeUse: ((queries: Queries) => Promise<unknown>) | undefined;

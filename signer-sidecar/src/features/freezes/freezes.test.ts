@@ -4,6 +4,7 @@ import type { Account } from '../accounts/accounts.ts';
 import { Freezes } from './freezes.ts';
 
 const account = { name: 'treasury', address: `0x${'11'.repeat(20)}` } as Account;
+const none = [{ address: null }];
 const frozen = [{ address: account.address, issuer: 'idp', subject: 'admin', reason: null, created_at: new Date(0) }];
 
 /** Each query stays pending until the test settles it. */
@@ -25,7 +26,7 @@ afterEach(() => void vi.useRealTimers());
 it('sends one query for concurrent requests', async () => {
   const { reads, check } = setUp();
   const results = Promise.all(Array.from({ length: 64 }, check));
-  reads[0]!.resolve([]);
+  reads[0]!.resolve(none);
   await vi.advanceTimersByTimeAsync(0);
   expect(reads).toHaveLength(1);
   expect(new Set(await results)).toEqual(new Set(['allowed']));
@@ -36,7 +37,7 @@ it('reads again if the shared read outlasted its lease, and so sees a later free
   void check();
   await vi.advanceTimersByTimeAsync(600);
   const result = check();
-  reads[0]!.resolve([]);
+  reads[0]!.resolve(none);
   await vi.advanceTimersByTimeAsync(0);
   reads[1]!.resolve(frozen);
   expect(await result).toBe('account_frozen');
@@ -47,7 +48,7 @@ it('reads again if the shared read found a freeze, and so sees a later unfreeze'
   const results = Promise.all([check(), check()]);
   reads[0]!.resolve(frozen);
   await vi.advanceTimersByTimeAsync(0);
-  reads[1]!.resolve([]);
+  reads[1]!.resolve(none);
   expect(await results).toEqual(['account_frozen', 'allowed']);
 });
 
@@ -57,7 +58,7 @@ it('refuses all waiting requests if the shared read fails, and reads again for t
   reads[0]!.reject(new StoreUnavailableError('connection lost'));
   expect(await results).toEqual(['database_unavailable', 'database_unavailable']);
   const next = check();
-  reads[1]!.resolve([]);
+  reads[1]!.resolve(none);
   expect(await next).toBe('allowed');
 });
 

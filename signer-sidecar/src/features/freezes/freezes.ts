@@ -6,20 +6,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { accountFrozen, throwDatabaseError } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { awaitAccountLock, type Freeze, readFreezes, withLaterFreezes } from './rows.ts';
+import { type StopRecovery, UnrestoredServerError } from '../stops/recovery.ts';
+import { awaitAccountLock, type Freeze, readFreezesOnServer, withLaterFreezes } from './rows.ts';
 
 const LEASE_MS = 250;
 
 export class Freezes {
   readonly #store: Store;
   readonly #assertMaySign: ((account: Account) => void) | undefined;
+  readonly #recovery: StopRecovery | undefined;
   #latest: { at: number; frozen: ReadonlyMap<string, Freeze> } = { at: Number.NEGATIVE_INFINITY, frozen: new Map() };
   #expiredAt = Number.NEGATIVE_INFINITY;
   /** The running read outside a transaction. Concurrent requests wait for it instead of each sending a query. */
   #sharedRead: Promise<unknown> | undefined;
 
-  /** @param assertMaySign stops an account for another reason, wherever a freeze would */
-  constructor(store: Store, assertMaySign?: (account: Account) => void) {
+  /**
+   * @param assertMaySign stops an account for another reason, wherever a freeze would
+   * @param recovery absent for the embedded database, which has no failover
+   */
+  constructor(store: Store, assertMaySign?: (account: Account) => void, recovery?: StopRecovery) {
+    this.#recovery = recovery;
     this.#assertMaySign = assertMaySign;
     this.#store = store;
   }
@@ -40,6 +46,22 @@ export class Freezes {
     const frozen = await (queries === undefined ? this.#readShared() : this.#read(queries));
     const freeze = frozen.get(address);
     if (freeze !== undefined) throw accountFrozen(name, freeze.since);
+  }
+
+  /**
+   * Waits a few seconds until the database server has all stops that a failover lost. It takes the lease for `check`,
+   * and so adds no query to a signature.
+   * @throws RpcError database_unavailable
+   */
+  async awaitRestored(): Promise<void> {
+    if (this.#recovery === undefined || performance.now() - this.#latest.at < LEASE_MS) return;
+    try {
+      await (this.#sharedRead ?? this.#readShared());
+    } catch (error) {
+      const { cause } = error as Error;
+      if (!(cause instanceof UnrestoredServerError)) throw error;
+      await this.#recovery.awaitRestored(cause.server);
+    }
   }
 
   /** Returns the freezes by address, or undefined if the database is unavailable. */
@@ -64,7 +86,8 @@ export class Freezes {
 
   async #read(queries: Queries): Promise<ReadonlyMap<string, Freeze>> {
     const at = performance.now();
-    const frozen = await readFreezes(queries);
+    const { frozen, server } = await readFreezesOnServer(queries);
+    this.#recovery?.assertRestored(server);
     if (at > this.#latest.at) this.#latest = { at, frozen };
     return frozen;
   }

@@ -1,5 +1,6 @@
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
+import { SERVER } from '../../adapters/store/writable.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { inLineage, readLineage } from '../accounts/lineages.ts';
 
@@ -27,18 +28,26 @@ const freezeOf = ({ issuer, subject, reason, created_at: since, missing }: Freez
 
 /** By address. The earliest freeze of any key applies to all keys of its account. */
 export async function readFreezes(queries: Queries): Promise<Map<string, Freeze>> {
-  const rows = await queries.query<FreezeRow>(
-    `SELECT unnest(coalesce(a.lineage, ARRAY[a.address])) AS address, issuer, subject, reason, f.created_at,
+  return (await readFreezesOnServer(queries)).frozen;
+}
+
+/** Like `readFreezes`, but also returns the identity of the server that has them. */
+export async function readFreezesOnServer(queries: Queries): Promise<{ frozen: Map<string, Freeze>; server: string }> {
+  const rows = await queries.query<FreezeRow & { server: string }>(
+    `SELECT ${SERVER} AS server, f.* FROM (SELECT) AS always LEFT JOIN (
+     SELECT unnest(coalesce(a.lineage, ARRAY[a.address])) AS address, issuer, subject, reason, f.created_at,
        (SELECT sum(count) FROM missing_nonces m WHERE m.address = ANY (coalesce(a.lineage, ARRAY[a.address])))::float8 AS missing
-     FROM freezes f JOIN accounts a ON a.address = f.address ORDER BY f.created_at DESC`,
+     FROM freezes f JOIN accounts a ON a.address = f.address) AS f ON true ORDER BY f.created_at DESC`,
     [],
     'freezes-read',
   );
-  return new Map(rows.map((row) => [row.address, freezeOf(row)]));
+  const frozen = new Map(rows.flatMap((row) => (row.address === null ? [] : [[row.address, freezeOf(row)] as const])));
+  return { frozen, server: rows[0]!.server };
 }
 
 /**
- * Writes a row for each key of the account, so that a freeze through another key conflicts with this one.
+ * Writes a row for each key of the account, so that a freeze through another key conflicts with this one. An
+ * existing row is written again, so that an unfreeze that a failover lost cannot be restored over this freeze.
  * @returns false if all keys were already frozen
  */
 export async function insertFreeze(
@@ -47,12 +56,12 @@ export async function insertFreeze(
   { issuer, subject }: AuditActor,
   reason: string | undefined,
 ): Promise<boolean> {
-  const inserted = await queries.query(
+  const rows = await queries.query<{ isNew: boolean }>(
     `INSERT INTO freezes (address, issuer, subject, reason) SELECT unnest($1::text[]), $2, $3, $4
-     ON CONFLICT DO NOTHING RETURNING 1`,
+     ON CONFLICT (address) DO UPDATE SET reason = freezes.reason RETURNING xmax = 0 AS "isNew"`,
     [await readLineage(queries, address), issuer, subject, reason ?? null],
   );
-  return inserted.length > 0;
+  return rows.some(({ isNew }) => isNew);
 }
 
 /**

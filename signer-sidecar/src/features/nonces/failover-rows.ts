@@ -1,5 +1,5 @@
 import type { Queries } from '../../adapters/store/store.ts';
-import { SERVER } from '../../adapters/store/writable.ts';
+import { IS_UNCHECKED, SERVER } from '../../adapters/store/writable.ts';
 import { addSpending } from '../policies/spending-rows.ts';
 import { insertTransactions, type NewTransaction } from '../transactions/rows.ts';
 import { countKnown, lockNonce } from './rows.ts';
@@ -19,7 +19,7 @@ export interface CheckIn {
 
 export async function readCheckIn(queries: Queries, name: string): Promise<CheckIn> {
   const [row] = await queries.query<CheckIn>(
-    `SELECT ${SERVER} AS server, EXISTS (SELECT 1 FROM gateways WHERE server <> ${SERVER}) AS unchecked, NOT EXISTS (
+    `SELECT ${SERVER} AS server, ${IS_UNCHECKED} AS unchecked, NOT EXISTS (
        SELECT 1 FROM gateways WHERE name = $1 AND seen_at > now() - make_interval(secs => ${RENEW_SECONDS})) AS due`,
     [name],
     'check-in-read',
@@ -85,7 +85,7 @@ export interface NonceRow {
 }
 
 const NONCE_ROW = `SELECT next::float8 AS next, compared::float8 AS compared, ${SERVER} AS server,
-  EXISTS (SELECT 1 FROM gateways WHERE server <> ${SERVER}) AS unchecked FROM nonces WHERE address = $1`;
+  ${IS_UNCHECKED} AS unchecked FROM nonces WHERE address = $1`;
 
 export async function readNonceRow(queries: Queries, address: string): Promise<NonceRow | undefined> {
   return (await queries.query<NonceRow>(NONCE_ROW, [address], 'nonces-read-on-server'))[0];

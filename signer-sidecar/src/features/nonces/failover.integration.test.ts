@@ -77,7 +77,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
 
   async function gateway(name: string, options?: PostgresOptions, signer: object = {}) {
     const issuer = await makeIssuer();
-    const token = await issuer.token('alice', 'rpc://eth_*');
+    const token = await issuer.token('alice', 'rpc://eth_* signer:admin');
     const node = { name, namespace: 'demo-alpha', organization: 'alpha', consortium: 'demo', role: 'Member' as const };
     const config = testConfig(pki, {
       node,
@@ -117,7 +117,8 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
           { token, path: '/v1/transfers' },
         )
       ).body;
-    return { ask, send, pay };
+    const freeze = () => post(replica.ports.door, pki, {}, { token, path: '/v1/accounts/default/freeze' });
+    return { ask, send, pay, freeze };
   }
 
   async function promote(): Promise<void> {
@@ -207,6 +208,22 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     await only.send('0x02');
     expect((await only.pay('1', 'invoice-1')).reason).toBe('reference_conflict');
     expect(await replica.sql('SELECT spent FROM policy_spending')).toEqual([{ spent: '7' }]);
+  });
+
+  test('restores a freeze that was answered just before the primary died', async () => {
+    const only = await gateway('one');
+    await only.send('0x01');
+    await waitForRows("transactions WHERE status = 'mined'");
+    await setStandbys('');
+    link.silence();
+    expect((await only.freeze()).status).toBe(200);
+    await promote();
+    let response = '';
+    await until(async () => {
+      response = await only.ask('0x02');
+      return response !== 'database_unavailable';
+    });
+    expect([response, await nonces('pending')]).toEqual(['account_frozen', 1]);
   });
 
   test('a lost transaction that no node has is not sent, and its request is signed again once its nonce is used', async () => {

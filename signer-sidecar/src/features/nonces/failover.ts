@@ -1,15 +1,19 @@
 /**
  * Recovers from a database failover. A replica promoted under asynchronous replication lacks the last commits, while
  * the chain has their transactions, so a repeated request would be signed twice. Each gateway therefore restores its
- * recent transactions, and no nonce is allocated on the new server until all have done so. See
+ * recent transactions and stops, and nothing is signed on the new server until all have done so. See
  * docs/adr/0031-recovery-after-a-database-failover.md.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { type ChainClient, getNonce, getTransactions } from '../../adapters/geth/chain.ts';
 import type { Store } from '../../adapters/store/store.ts';
+import { databaseUnavailable, throwDatabaseError } from '../../base/errors.ts';
 import { Repeater } from '../../base/repeater.ts';
 import type { AuditLog } from '../audit/log.ts';
+import { RecentStops } from '../stops/recent-stops.ts';
+import { type StopRecovery, UnrestoredServerError } from '../stops/recovery.ts';
 import type { NewTransaction } from '../transactions/rows.ts';
 import {
   checkIn,
@@ -25,6 +29,9 @@ import { type RecentBatch, RecentTransactions } from './recent.ts';
 
 const CHECK_MS = 2_000;
 const RESTORE_AT_ONCE = 50;
+/** A request waits this long for the other gateways. */
+const REQUEST_WAIT_MS = 3_000;
+const RETRY_MS = 250;
 /**
  * Time to wait for a gateway that has not checked the new server. It may need 20 seconds to notice an unresponsive
  * server, and then a DNS cache may have to expire. The longer wait applies when the chain shows that transactions were
@@ -39,19 +46,25 @@ export interface FailoverParts {
   readonly log: Logger;
   /** Registers the accounts and their lineages, which a new server may lack, and reads those of other gateways. */
   readonly bindAccounts?: () => Promise<void>;
+  /** Drops what this gateway has cached from a server that lacked stops. Signing resumes when it has resolved. */
+  readonly onRestored?: (() => Promise<unknown>) | undefined;
 }
 
-export class FailoverRecovery {
+export class FailoverRecovery implements StopRecovery {
+  readonly stops: RecentStops;
   readonly #parts: FailoverParts;
   readonly #recent = new RecentTransactions();
   /** The server that has all recent transactions. */
   #server: string | undefined;
+  /** The server that all gateways have checked. */
+  #restored: string | undefined;
   #checking: Promise<void> | undefined;
   readonly #repeater = new Repeater();
   #started = false;
 
   constructor(parts: FailoverParts) {
     this.#parts = parts;
+    this.stops = new RecentStops(parts.store);
   }
 
   remember(batch: RecentBatch): void {
@@ -60,17 +73,31 @@ export class FailoverRecovery {
     if (batch.server !== this.#server) this.#server = undefined;
   }
 
-  /** Whether this gateway has nothing to restore on the server. */
+  /** Whether no gateway has anything to restore on the server. */
   hasChecked(server: string): boolean {
-    return server === this.#server;
+    return server === this.#server && server === this.#restored;
   }
 
-  start(): void {
+  assertRestored(server: string): void {
+    if (!this.hasChecked(server)) throw databaseUnavailable(new UnrestoredServerError(server));
+  }
+
+  async awaitRestored(server: string): Promise<void> {
+    const deadline = performance.now() + REQUEST_WAIT_MS;
+    for (let attempt = 1; !this.hasChecked(server) && performance.now() < deadline; attempt += 1) {
+      if (attempt > 1) await sleep(RETRY_MS);
+      await this.check().catch(throwDatabaseError);
+    }
+    this.assertRestored(server);
+  }
+
+  /** Resolves after the first check. Never rejects. */
+  start(): Promise<void> {
     this.#started = true;
     const turn = () =>
       this.check().catch((error) => this.#parts.log.debug({ err: error }, 'failed to check for a database failover'));
     this.#repeater.startInterval(turn, CHECK_MS);
-    void turn();
+    return turn();
   }
 
   /** Stops checking and deregisters this gateway, so that the others do not wait for it. */
@@ -92,11 +119,15 @@ export class FailoverRecovery {
   }
 
   async #check(): Promise<void> {
-    const { store, audit } = this.#parts;
+    const { store, audit, log } = this.#parts;
+    await this.stops.copy();
     const { server, due, unchecked } = await readCheckIn(store, audit.node);
     const changed = server !== this.#server;
     if (changed || due) await this.#parts.bindAccounts?.();
     if (changed) {
+      // First, because a lost transaction may have the nonce of a cancelled one.
+      const count = await this.stops.restore(unchecked);
+      if (count > 0) log.error({ count }, 'restored stops that the database lost in a failover');
       const batches = this.#recent.notOn(server);
       await this.#restore(batches);
       // Another failover may have happened meanwhile.
@@ -109,7 +140,16 @@ export class FailoverRecovery {
       if (this.#recent.notOn(server).length === 0) this.#server = server;
     }
     if (unchecked) await this.#dropAbsentGateways();
+    if (server !== this.#restored) await this.#resumeIfAllChecked(server);
     await audit.writeGaps();
+  }
+
+  async #resumeIfAllChecked(server: string): Promise<void> {
+    const { store, audit, onRestored } = this.#parts;
+    const latest = await readCheckIn(store, audit.node);
+    if (latest.unchecked || latest.server !== server) return;
+    await onRestored?.();
+    this.#restored = server;
   }
 
   async #dropAbsentGateways(): Promise<void> {

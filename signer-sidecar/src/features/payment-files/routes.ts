@@ -37,6 +37,7 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/payment-files',
+      signs: true,
       quorum: 'notNeeded',
       scope: 'rpc://eth_sendTransaction',
       summary: 'Checks up to 10,000 payments, and pays those that are unpaid.',

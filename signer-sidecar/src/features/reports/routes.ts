@@ -38,6 +38,7 @@ export function reportRoutes(
     route({
       method: 'POST',
       path: '/v1/reports/sign',
+      signs: true,
       quorum: 'notNeeded',
       scope: SIGN_SCOPE,
       body: signBody,

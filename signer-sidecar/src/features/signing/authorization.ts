@@ -93,6 +93,8 @@ export class Authorization {
 
   /** Verifies the caller's session or password, and audits a failure. Returns the rules that have allowed the call. */
   async authenticate(caller: Caller, account: Account, intent: Intent): Promise<string[]> {
+    // A server that lacks stops may have a session that was ended, or a user who was disabled.
+    await this.#parts.freezes.awaitRestored();
     const { hold } = caller;
     if (hold?.isOpen() && intent.kind === 'transaction' && intent.approval?.id === hold.approvalId)
       return [...caller.rules, ...hold.rules];

@@ -18,6 +18,7 @@ export function transferRoutes(context: TransferContext): RestRoute[] {
     route({
       method: 'POST',
       path: '/v1/transfers',
+      signs: true,
       quorum: 'notNeeded',
       scope: 'rpc://eth_sendTransaction',
       verifiesUser: ({ dryRun }) => !dryRun,

@@ -11,6 +11,8 @@ const user = (subject: string): Identity => ({
   expiresAt: 0,
 });
 
+const listOf = (subjects: string[], isComplete = true) => [{ users: subjects.map(user), isComplete }];
+
 function setUp() {
   const query = vi.fn();
   const disabled = new DisabledUsers({ query, whenReady: async () => undefined }, 'alpha');
@@ -25,15 +27,14 @@ function setUp() {
   return { query, disabled, reason };
 }
 
-test('refuses private payloads until the list is first read, and keeps the list during a database outage', async () => {
+test('refuses what it would refuse a disabled user until the list is first read, and keeps the list during a database outage', async () => {
   const { query, disabled, reason } = setUp();
   query.mockRejectedValue(new Error('down'));
   await disabled.refresh();
-  expect([reason('bob', 'eth_getQuorumPayload'), reason('bob', 'eth_getLogs')]).toEqual([
-    'database_unavailable',
-    'admitted',
-  ]);
-  query.mockResolvedValueOnce([user('alice')]);
+  for (const method of ['eth_getQuorumPayload', 'eth_getLogs', 'eth_getFilterChanges', 'eth_sendRawTransaction'])
+    expect(reason('bob', method)).toBe('database_unavailable');
+  expect(reason('bob', 'eth_blockNumber')).toBe('admitted');
+  query.mockResolvedValueOnce(listOf(['alice']));
   await disabled.refresh();
   await disabled.refresh();
   expect([reason('alice', 'eth_getQuorumPayload'), reason('bob', 'eth_getQuorumPayload')]).toEqual([
@@ -44,11 +45,24 @@ test('refuses private payloads until the list is first read, and keeps the list 
 
 test("ignores a slow query's result when a later query has already been applied", async () => {
   const { query, disabled, reason } = setUp();
-  const slow = Promise.withResolvers<Identity[]>();
-  query.mockReturnValueOnce(slow.promise).mockResolvedValueOnce([user('alice')]);
+  const slow = Promise.withResolvers<object[]>();
+  query.mockReturnValueOnce(slow.promise).mockResolvedValueOnce(listOf(['alice']));
   const earlier = disabled.refresh();
   await disabled.refresh();
-  slow.resolve([]);
+  slow.resolve(listOf([]));
   await earlier;
   expect(reason('alice', 'eth_sendRawTransaction')).toBe('user_disabled');
+});
+
+test('trusts no list, and drops no user, while gateways restore what a failover lost', async () => {
+  const { query, disabled, reason } = setUp();
+  const after = async (subjects: string[], isComplete: boolean) => {
+    query.mockResolvedValueOnce(listOf(subjects, isComplete));
+    await disabled.refresh();
+    return ['alice', 'bob'].map((subject) => reason(subject, 'eth_getLogs'));
+  };
+  expect(await after([], false)).toEqual(['database_unavailable', 'database_unavailable']);
+  expect(await after(['alice'], true)).toEqual(['user_disabled', 'admitted']);
+  expect(await after(['bob'], false)).toEqual(['user_disabled', 'user_disabled']);
+  expect(await after(['bob'], true)).toEqual(['admitted', 'user_disabled']);
 });

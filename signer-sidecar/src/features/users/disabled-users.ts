@@ -2,7 +2,7 @@
 
 import { type Call, dependenceOf } from '../../adapters/geth/forward/private-reads.ts';
 import type { Store } from '../../adapters/store/store.ts';
-import { databaseUnavailable, RpcError } from '../../base/errors.ts';
+import { RpcError, usersNotRead } from '../../base/errors.ts';
 import { type Identity, identityKey } from '../../base/identity.ts';
 import { isFilterMethod } from '../../base/methods.ts';
 import { Repeater } from '../../base/repeater.ts';
@@ -62,33 +62,37 @@ export class DisabledUsers {
     void this.#repeater.stop();
   }
 
-  /** Keeps the last list if the database is unavailable. Never rejects. */
+  /** Keeps the last list if the database is unavailable, and only extends it while a failover is being repaired. Never rejects. */
   async refresh(): Promise<void> {
     this.#started += 1;
     const generation = this.#started;
-    const users = await removedUsers(this.#store, this.#organization).catch(() => undefined);
+    const read = await removedUsers(this.#store, this.#organization).catch(() => undefined);
     // A slow query must not overwrite the result of a later one.
-    if (users === undefined || generation < this.#applied) return;
+    if (read === undefined || generation < this.#applied) return;
     const before = this.#disabled;
-    const now = new Map(users.map((user) => [identityKey(user), user.deleted ? userDeleted : userDisabled]));
+    if (!read.isComplete && before === undefined) return;
+    const now = new Map(read.isComplete ? [] : before);
+    for (const user of read.users) now.set(identityKey(user), user.deleted ? userDeleted : userDisabled);
     this.#applied = generation;
     this.#disabled = now;
     for (const { user, end } of this.#followers) if (now.has(user) && !before?.has(user)) end();
   }
 
-  /** @throws RpcError user_disabled, user_deleted */
+  /** Whether the last list that was read has the user. */
+  has(identity: Identity): boolean {
+    return this.#disabled?.has(identityKey(identity)) === true;
+  }
+
+  /** @throws RpcError user_disabled, user_deleted; database_unavailable until the list has been read */
   refuse(identity: Identity): void {
     const refusal = this.#refusalOf(identity);
     if (refusal !== undefined) throw refusal();
   }
 
-  /** @throws RpcError user_disabled, user_deleted; database_unavailable for private payloads while the list has never been read */
+  /** @throws RpcError user_disabled, user_deleted; database_unavailable until the list has been read */
   admit(identity: Identity, call: Call): void {
     const refusal = this.#refusalOf(identity);
     if (refusal !== undefined && isDenied(call)) throw refusal();
-    if (this.#disabled === undefined && identity.kind !== 'certificate' && PAYLOAD_METHODS.has(call.method)) {
-      throw databaseUnavailable(new Error('the list of disabled users has not been read yet'));
-    }
   }
 
   /** Rethrows the error of a signing request, or the user's refusal if the error would reveal too much. */
@@ -105,6 +109,7 @@ export class DisabledUsers {
   }
 
   #refusalOf(identity: Identity): (() => RpcError) | undefined {
-    return this.#disabled?.size ? this.#disabled.get(identityKey(identity)) : undefined;
+    if (this.#disabled === undefined) return identity.kind === 'certificate' ? undefined : usersNotRead;
+    return this.#disabled.size > 0 ? this.#disabled.get(identityKey(identity)) : undefined;
   }
 }

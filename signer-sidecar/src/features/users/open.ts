@@ -21,6 +21,8 @@ export interface Credentials {
   readonly disabled: DisabledUsers;
   readonly services: CredentialServices;
   guard(route: RestRoute): RestRoute;
+  /** Drops the cached grants that were revoked, and reads the disabled users again. */
+  refresh(): Promise<unknown>;
   stop(): void;
 }
 
@@ -28,6 +30,8 @@ export interface CredentialParts extends Pick<OrganizationParts, 'onEntry'> {
   node: GatewayConfig['node'];
   signer: SignerConfig;
   store: Store;
+  /** The same database, also while it is closed or waits for the chain. Default: `store`. */
+  readStore?: Store | undefined;
   hsm: AccountHsm;
   audit: AuditLog;
   metrics: Metrics;
@@ -59,7 +63,7 @@ export function openCredentials(parts: CredentialParts): Credentials {
   });
   const access = new Access(organization);
   const sessions = new Sessions(organization, access, signer.sessions);
-  const disabled = new DisabledUsers(store, node.organization);
+  const disabled = new DisabledUsers(parts.readStore ?? store, node.organization);
   const users = new Users(organization, access, () => disabled.refresh());
   metrics.gauge(
     'quorum_signer_open_grants',
@@ -73,6 +77,7 @@ export function openCredentials(parts: CredentialParts): Credentials {
     disabled,
     guard: (route) => guardRoute(route, organization, disabled),
     services: { organization, users, sessions },
+    refresh: () => Promise.all([access.check(), disabled.refresh()]),
     stop() {
       access.stop();
       disabled.stop();

@@ -37,7 +37,10 @@ export function guardRoute(route: RestRoute, organization: Directory, disabled: 
             return undefined;
           })
         : undefined;
-    if (status === undefined) disabled.refuse(identity);
+    // After a failover, the database may still lack a removal that the cached list has.
+    const isInDoubt = status !== undefined && !['disabled', 'deleted'].includes(status.user) && disabled.has(identity);
+    if (isInDoubt) await disabled.refresh();
+    if (status === undefined || isInDoubt) disabled.refuse(identity);
     if (status?.user === 'disabled') throw userDisabled();
     const isBeforeInit = status?.signerHasAdministrator === false && route.administrator === 'requiredIfAnyExists';
     if (status?.user === 'administrator' || isBeforeInit) return route.handle(request);

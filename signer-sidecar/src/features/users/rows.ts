@@ -1,6 +1,7 @@
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { CredentialRow, InvitationRow, UserRef, UserRole, WrapRow } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { IS_UNCHECKED } from '../../adapters/store/writable.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 
 export type UserState = 'invited' | 'active' | 'disabled';
@@ -70,16 +71,21 @@ export async function listUsers(queries: Queries, organization: string): Promise
   return rows.map(userRecord);
 }
 
-export function removedUsers(
-  queries: Queries,
-  organization: string,
-): Promise<{ issuer: string; subject: string; deleted: boolean }[]> {
-  return queries.query(
-    `SELECT issuer, subject, true AS deleted FROM deleted_users WHERE organization = $1
-     UNION ALL SELECT issuer, subject, false FROM users WHERE organization = $1 AND state = 'disabled'`,
+export interface RemovedUsers {
+  readonly users: readonly (AuditActor & { readonly deleted: boolean })[];
+  /** False after a failover, until all gateways have restored their stops. */
+  readonly isComplete: boolean;
+}
+
+export async function removedUsers(queries: Queries, organization: string): Promise<RemovedUsers> {
+  const [row] = await queries.query<RemovedUsers>(
+    `SELECT coalesce(json_agg(u), '[]') AS users, NOT ${IS_UNCHECKED} AS "isComplete" FROM (
+       SELECT issuer, subject, true AS deleted FROM deleted_users WHERE organization = $1
+       UNION ALL SELECT issuer, subject, false FROM users WHERE organization = $1 AND state = 'disabled') AS u`,
     [organization],
     'users-removed',
   );
+  return row!;
 }
 
 export async function isDeletedUser(
@@ -100,6 +106,11 @@ export async function insertUser(queries: CheckedQueries, user: UserRef, state: 
 
 export async function setUser(queries: CheckedQueries, id: string, role: UserRole, state: UserState): Promise<void> {
   await queries.query('UPDATE users SET role = $2, state = $3, changed_at = now() WHERE id = $1', [id, role, state]);
+}
+
+/** Writes a disabled user's row again, so that an enabling that a failover lost cannot be restored over it. */
+export async function keepDisabled(queries: Queries, id: string): Promise<void> {
+  await queries.query('UPDATE users SET state = state WHERE id = $1', [id]);
 }
 
 /** Marks the user as changed, which outdates the confirmations of their invitation or enabling. */

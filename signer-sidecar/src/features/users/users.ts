@@ -18,6 +18,7 @@ import {
   findInvitation,
   findUser,
   insertUser,
+  keepDisabled,
   listUsers,
   lockOrganization,
   type OpenInvitation,
@@ -232,7 +233,8 @@ export class Users {
   /** Disabling revokes the user's sessions immediately. The password stays valid for when the user is enabled again. */
   setState(requester: Requester, id: string, action: 'disable' | 'enable', force: boolean): Promise<UserRecord> {
     return this.#change(requester, id, action, async (queries, record, found) => {
-      if ((found.state === 'disabled') === (action === 'disable')) return;
+      if (found.state === 'disabled' && action === 'disable') return keepDisabled(queries, id);
+      if (found.state !== 'disabled' && action === 'enable') return;
       if (action === 'disable') {
         if (!force) await this.#assertNotLast(queries, id);
         await deleteSessions(queries, 'user_id', id);

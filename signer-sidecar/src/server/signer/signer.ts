@@ -95,6 +95,8 @@ export interface SignerParts {
   assertMaySign?: (account?: Account) => void;
   rulesSource?: RulesSource;
   onRefusal?: (rule: string) => void;
+  /** See `FailoverParts`. */
+  onRestored?: () => Promise<unknown>;
   /** Checked in this order before anything is signed, after the policies. */
   authorizers?: readonly Authorizer[];
   repair?: RepairOptions;
@@ -116,10 +118,11 @@ export class Signer {
   readonly accounts: Accounts;
   /** Exposed for the REST handlers. */
   readonly context: SignerServices;
+  /** Absent for the embedded database, which has no failover. */
+  readonly recovery: FailoverRecovery | undefined;
   readonly #parts: SignerParts;
   readonly #repair: Repair;
   readonly #audit: AuditLog;
-  readonly #recovery: FailoverRecovery | undefined;
   readonly #checkpoints: Checkpointer;
   readonly #anchors: Anchorer | undefined;
   /** Set if the database binds these accounts to another chain. */
@@ -143,9 +146,9 @@ export class Signer {
       onGap: (gap) => log.error(gap, 'the database lost audit entries that this gateway had committed'),
     });
     const bind = (): Promise<void> => bindAccounts(store, this.accounts, parts.chainConfig);
-    this.#recovery =
+    this.recovery =
       store.kind === 'postgres'
-        ? new FailoverRecovery({ store, chain, audit: this.#audit, log, bindAccounts: bind })
+        ? new FailoverRecovery({ store, chain, audit: this.#audit, log, bindAccounts: bind, onRestored: parts.onRestored })
         : undefined;
     this.#checkpoints = this.#checkpointer();
     this.context = this.#newContext();
@@ -167,7 +170,7 @@ export class Signer {
     const { authorizers = [], policies: engine, isValidator, onRefusal, onSignature, onForeign } = this.#parts;
     const audit = this.#audit;
     const refusals = new RefusalLog(audit, log);
-    const freezes = new Freezes(store, this.#parts.assertMaySign);
+    const freezes = new Freezes(store, this.#parts.assertMaySign, this.recovery);
     const comparison = new NonceComparison({ store, chain, audit, accounts: this.accounts, freezes, log, onForeign });
     const units = new TokenUnits(state ?? chain);
     const policies =
@@ -184,7 +187,7 @@ export class Signer {
       facts: new ChainFactsCache(chain, () => ({ declared: engine?.snapshot()?.minGasPrice, isValidator })),
       gasBounds: new GasBounds(chain),
       partyEvidence: this.#parts.partyEvidence,
-      allocator: new NonceAllocator(store, chain, audit, log, comparison, this.#recovery),
+      allocator: new NonceAllocator(store, chain, audit, log, comparison, this.recovery),
       sender: new Sender(chain, privates, store, log),
       authorization: new Authorization({ store, state, units, policies, authorizers, freezes, refusals, onRefusal }),
       signatures: new Signatures({ hsm, audit, freezes, onSignature }),
@@ -211,9 +214,10 @@ export class Signer {
       try {
         await store.whenReady();
         await bindAccounts(store, this.accounts, chainConfig);
+        await this.recovery?.start();
+        if (this.#stopping.signal.aborted) return;
         this.#bound = true;
         this.#refusal = undefined;
-        this.#recovery?.start();
         this.#repair.start();
         this.#checkpoints.start();
         this.#anchors?.start();
@@ -344,6 +348,6 @@ export class Signer {
     await this.#checkpoints.stop();
     await this.#repair.stop();
     await this.context.sender.drain();
-    await this.#recovery?.stop();
+    await this.recovery?.stop();
   }
 }
