@@ -46,6 +46,20 @@ export const issuerOriginsSchema = z.array(
 export type IssuerOrigin = z.output<typeof issuerOriginsSchema>[number];
 export type LoadedIssuer = IssuersFileEntry & IssuerOrigin;
 
+/**
+ * File beside the issuers file, with the disabled and deleted users of a signer that runs in its own pods. Its content is
+ * `null` until the signer has reported them. A gateway that lacks the file and a signer has no such users.
+ */
+export const REMOVED_USERS_FILE = 'removed-users.json';
+
+/** Each entry is a `userHash`. */
+export const removedUsersSchema = z.object({ disabled: z.array(z.string()), deleted: z.array(z.string()) });
+export type RemovedUsers = z.output<typeof removedUsersSchema>;
+
+/** A short name for a user, which does not show who the user is. */
+export const userHash = ({ issuer, subject }: { issuer: string; subject: string }): string =>
+  hash('sha256', JSON.stringify([issuer, subject]), 'base64url').slice(0, 16);
+
 export const issuersVersion = (text: string): string => hash('sha256', text).slice(0, 16);
 
 /** `GET /issuers` on the ops port. */
@@ -56,5 +70,9 @@ export const issuersStatusSchema = z.object({
   wanted: z.array(z.string()),
   /** The issuers in force, if the administrator quorum has not confirmed those of the file. */
   enforced: z.array(issuersFileEntrySchema.strip()).readonly().optional(),
+  /** From a gateway with a signer, if it has just read them from the database. */
+  removedUsers: removedUsersSchema.optional(),
+  /** From a gateway without a signer: `issuersVersion` of its REMOVED_USERS_FILE, or of an empty text. */
+  removedUsersVersion: z.string().optional(),
 });
 export type IssuersStatus = z.output<typeof issuersStatusSchema>;

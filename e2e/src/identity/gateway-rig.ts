@@ -10,6 +10,8 @@ import { Agent, request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { labels } from '@quorum-operator/common/base/names.ts';
+import type { RemovedUsers } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Container, Volume } from '@quorum-operator/common/kube/manifests.ts';
 import { CONFIGMAPS, PODS, SECRETS, SERVICEACCOUNTS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
@@ -33,6 +35,8 @@ import { rpc, TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gat
 
 const MAIN = join(import.meta.dirname, '../../../signer-sidecar/src/main.ts');
 const NODE = 'alpha-validator';
+/** The address of the stand-in for a signer's pod. Nothing connects to it. */
+const SIGNER_ADDRESS = '127.0.0.2';
 
 export class GatewayRig {
   readonly consortium = `ik${Date.now().toString(36)}`;
@@ -43,6 +47,8 @@ export class GatewayRig {
   readonly #stopped = new AbortController();
   client!: KubeClient;
   operator: TestOperator | undefined;
+  /** The disabled users that the pod of `addSignerPod` reports. */
+  removedUsers: RemovedUsers | undefined;
   #ports = { door: 0, ops: 0 };
   #chain: TestChain | undefined;
   #gateway: ChildProcess | undefined;
@@ -62,8 +68,10 @@ export class GatewayRig {
   async startOperator(allowedHosts: string[]): Promise<void> {
     await this.operator?.stop();
     const port = this.#ports.ops;
+    const ofSigner = async () => ({ wanted: [], removedUsers: this.removedUsers });
     class LoopbackGateways extends GatewayClient {
-      override issuers = (target: GatewayTarget) => super.issuers({ ...target, port });
+      override issuers = (target: GatewayTarget) =>
+        target.address === SIGNER_ADDRESS ? ofSigner() : super.issuers({ ...target, port });
       override status = (target: GatewayTarget) => super.status({ ...target, port });
       override evidence = (target: GatewayTarget) => super.evidence({ ...target, port });
       override metrics = (target: GatewayTarget) => super.metrics({ ...target, port });
@@ -93,6 +101,17 @@ export class GatewayRig {
     const limits = { requestsPerSecond: 10_000, burst: 10_000 };
     const node = testMember(this.consortium, 'QuorumNode', NODE, { role: 'Validator', rpc: { issuers, limits } });
     await this.client.apply(QUORUMNODES, node, { fieldManager: 'test' });
+  }
+
+  /** Lets the node use a signer with placement Deployment, whose only pod is a stand-in. */
+  async addSignerPod(signer: string): Promise<void> {
+    const pod = podOf(await this.existing(STATEFULSETS, NODE));
+    const key = { namespace: this.namespace, name: signer };
+    const own = { ...pod.metadata.labels, [labels.instance]: signer, [labels.component]: 'signer' };
+    await this.client.create(PODS, { ...pod, metadata: { ...key, labels: own } });
+    const status = { phase: 'Running', podIP: SIGNER_ADDRESS, podIPs: [{ ip: SIGNER_ADDRESS }] };
+    await this.client.patch(PODS, key, { status }, { subresource: 'status' });
+    await this.client.patch(QUORUMNODES, { ...key, name: NODE }, { spec: { signerRef: { name: signer } } });
   }
 
   async condition(type: string) {

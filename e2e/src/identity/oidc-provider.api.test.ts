@@ -4,10 +4,11 @@ import type { RequestListener } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
+import { userHash } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { EVENTS, SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import { testMember } from '@quorum-operator/operator/test/workload/operator-testing.ts';
 import { makeIssuer } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
-import { exportJWK, generateKeyPair, type JWK } from 'jose';
+import { decodeJwt, exportJWK, generateKeyPair, type JWK } from 'jose';
 import Provider from 'oidc-provider';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { GatewayRig } from './gateway-rig.ts';
@@ -161,3 +162,16 @@ test('a signer with placement Deployment gets the keys in its own Secret', async
   const stored = async () => atob((await rig.existing(SECRETS, 'pen-issuers')).data!['issuers.json']!);
   await expect.poll(stored, SOON).toContain(second.x);
 });
+
+test("a node refuses the disabled users of its signer's Deployment, and all users until that signer has reported them", async () => {
+  const token = await newToken();
+  const user = userHash({ issuer: discovered.issuer, subject: decodeJwt(token).sub! });
+  const read = () => rig.call(token, 'eth_newBlockFilter');
+  await rig.addSignerPod('pen');
+  await expect.poll(() => rig.call(token), { ...SOON, interval: 250 }).toBe('ok');
+  expect(await read()).toBe('database_unavailable');
+  rig.removedUsers = { disabled: [user], deleted: [] };
+  await expect.poll(read, SOON).toBe('user_disabled');
+  rig.removedUsers = { disabled: [], deleted: [] };
+  await expect.poll(read, SOON).toBe('ok');
+}, 120_000);

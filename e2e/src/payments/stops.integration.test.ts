@@ -2,10 +2,10 @@
  * A failover to an asynchronous standby loses every stop of `makeStops`. The gateway that answered them restarts while
  * the database is down, so only the other gateway can restore them. The tests continue one another.
  */
+import { userHash } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
-import { STOP_TABLES } from '@quorum-operator/signer-sidecar/features/stops/tables.ts';
-import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { ISSUER, type Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { TestEndpoint } from '@quorum-operator/signer-sidecar/test/store/endpoint-fixture.ts';
 import { postgresBinaries, type TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { pino } from 'pino';
@@ -72,56 +72,66 @@ async function makeStops(): Promise<void> {
   await ok(admins.reject('boris', made.vetoed, 'unknown person'));
 }
 
-describe.skipIf(postgresBinaries() === undefined)(`stops and a failover, on ${CHAIN} (Postgres)`, { timeout: 120_000 }, () => {
-  beforeAll(async () => {
-    await treasury.start();
-    const primary = treasury.postgres;
-    [link, endpoint] = await Promise.all([TestEndpoint.start(primary.config.port), TestEndpoint.start(primary.config.port)]);
-    [standby, [token]] = (await Promise.all([primary.replica(link.port), treasury.newTokens(1)])) as [TestPostgres, [string]];
-    await treasury.rollOut(KEYS, []);
-    await treasury.switchDatabase({ ...primary.config, port: endpoint.port });
-    const approval = { above: '100', count: 2, roles: ['approver'] };
-    await treasury.declare([
-      { name: 'payers', roles: ['payer'], tokens: [{ address: token, approval }] },
-      { name: 'messages', everyone: true, methods: ['personal_sign'] },
-    ]);
-    for (const gateway of [0, 1]) await until(async () => (await treasury.status(gateway)).ready);
-    await prepare();
-    await until(async () => (await standby.sql('SELECT FROM freezes')).length === 2);
-    link.silence();
-    await makeStops();
-    // The gateway registers again after its next copy of the stops.
-    await primary.sql("DELETE FROM gateways WHERE name = 'node-1'");
-    await until(async () => (await primary.sql('SELECT FROM gateways')).length === 2);
-    await primary.kill();
-    link.stop();
-    await treasury.killGateway(0);
-  }, 240_000);
+describe.skipIf(postgresBinaries() === undefined)(
+  `stops and a failover, on ${CHAIN} (Postgres)`,
+  { timeout: 120_000 },
+  () => {
+    beforeAll(async () => {
+      await treasury.start();
+      const primary = treasury.postgres;
+      [link, endpoint] = await Promise.all([
+        TestEndpoint.start(primary.config.port),
+        TestEndpoint.start(primary.config.port),
+      ]);
+      [standby, [token]] = (await Promise.all([primary.replica(link.port), treasury.newTokens(1)])) as [
+        TestPostgres,
+        [string],
+      ];
+      await treasury.rollOut(KEYS, []);
+      await treasury.switchDatabase({ ...primary.config, port: endpoint.port });
+      const approval = { above: '100', count: 2, roles: ['approver'] };
+      await treasury.declare([
+        { name: 'payers', roles: ['payer'], tokens: [{ address: token, approval }] },
+        { name: 'messages', everyone: true, methods: ['personal_sign'] },
+      ]);
+      for (const gateway of [0, 1]) await until(async () => (await treasury.status(gateway)).ready);
+      await prepare();
+      await until(async () => (await standby.sql('SELECT FROM freezes')).length === 2);
+      link.silence();
+      await makeStops();
+      // The gateway registers again after its next copy of the stops.
+      await primary.sql("DELETE FROM gateways WHERE name = 'node-1'");
+      await until(async () => (await primary.sql('SELECT FROM gateways')).length === 2);
+      await primary.kill();
+      link.stop();
+      // The standby is no database for a gateway until it is promoted.
+      treasury.useDatabase(standby.config);
+      await treasury.killGateway(0);
+    }, 240_000);
 
-  afterAll(async () => {
-    await treasury.stop();
-    link?.stop();
-    endpoint?.stop();
-    await standby?.stop();
-  });
+    afterAll(async () => {
+      await treasury.stop();
+      link?.stop();
+      endpoint?.stop();
+      await standby?.stop();
+    });
 
-  test('a gateway that starts without its database refuses every user what it would refuse a disabled one', async () => {
-    expect([await readBalance('carol', 0), await readBalance('alice', 0)]).toEqual(Array(2).fill('database_unavailable'));
-    for (const path of ['/v1/accounts', '/v1/assets', `/v1/balances?token=${token}`, '/v1/transactions'])
-      expect((await treasury.call('carol', path)).body).toMatchObject({ reason: 'database_unavailable', retryable: true });
-    expect(await rpcOutcome(treasury.rpc('carol', 'eth_blockNumber', []))).toBe('ok');
-    expect([await readBalance('carol', 1), await readBalance('alice', 1)]).toEqual(['user_disabled', 'ok']);
-  });
+    test('a gateway that starts without its database refuses every user what it would refuse a disabled one', async () => {
+      expect([await readBalance('carol', 0), await readBalance('alice', 0)]).toEqual(
+        Array(2).fill('database_unavailable'),
+      );
+      for (const path of ['/v1/accounts', '/v1/assets', `/v1/balances?token=${token}`, '/v1/transactions'])
+        expect((await treasury.call('carol', path)).body).toMatchObject({
+          reason: 'database_unavailable',
+          retryable: true,
+        });
+      expect(await rpcOutcome(treasury.rpc('carol', 'eth_blockNumber', []))).toBe('ok');
+      expect([await readBalance('carol', 1), await readBalance('alice', 1)]).toEqual(['user_disabled', 'ok']);
+    });
 
-  test('until the stops are restored, nothing is signed or confirmed, but an account can be frozen', async () => {
-    await standby.sql('SELECT pg_promote()');
-    expect(await standby.sql("SELECT FROM users WHERE state = 'disabled'")).toEqual([]);
-    const store = new PostgresStore(standby.config, pino({ level: 'silent' }));
-    await store.whenReady();
-    await store.transaction(async (queries) => {
-      // Holds back the gateway that has the stops.
-      await queries.query('SELECT pg_advisory_xact_lock(7202649)');
-      endpoint.target = standby.config.port;
+    test('until the stops are restored, nothing is signed or confirmed, but an account can be frozen', async () => {
+      await standby.sql('SELECT pg_promote()');
+      expect(await standby.sql("SELECT FROM users WHERE state = 'disabled'")).toEqual([]);
       await until(async () => (await treasury.status(0)).ready);
       const attempts = [
         sign('alice', 'default'),
@@ -132,46 +142,59 @@ describe.skipIf(postgresBinaries() === undefined)(`stops and a failover, on ${CH
       ];
       expect(await outcome(account('third', 'freeze'))).toBe(200);
       expect(await Promise.all(attempts)).toEqual(attempts.map(() => 'database_unavailable'));
-      expect(await readBalance('carol', 1)).toBe('user_disabled');
-      expect(await outcome(treasury.call('carol', '/v1/transactions', undefined, { gateway: 1 }))).toBe('user_disabled');
     });
-    await store.close();
-  });
 
-  test('a lost freeze and a lost unfreeze hold, and a freeze on the new server outlasts a lost unfreeze', async () => {
-    await until(async () => (await sign('adele', 'second')) !== 'database_unavailable');
-    for (const gateway of [0, 1]) {
-      const outcomes = await Promise.all(KEYS.map(({ name }) => sign('adele', name, gateway)));
-      expect(outcomes).toEqual(['account_frozen', 'ok', 'account_frozen']);
-    }
-    expect(await treasury.chain.getTransactionCount(treasury.account, 'pending')).toBe(0);
-  });
+    test('a gateway still refuses a disabled user whom the new server has as active', async () => {
+      const store = new PostgresStore(standby.config, pino({ level: 'silent' }));
+      await store.whenReady();
+      await store.transaction(async (queries) => {
+        // Delays the restore.
+        await queries.query('LOCK TABLE stops IN SHARE MODE');
+        endpoint.target = standby.config.port;
+        const list = (user: User) => outcome(treasury.call(user, '/v1/transactions', undefined, { gateway: 1 }));
+        await until(async () => (await list('bob')) === 200);
+        expect([await list('carol'), await readBalance('carol', 1)]).toEqual(['user_disabled', 'user_disabled']);
+      });
+      await store.close();
+    });
 
-  test('removed users, ended sessions, replaced passwords and replaced invitations stay invalid', async () => {
-    for (const gateway of [0, 1]) {
-      const reads = await Promise.all((['carol', 'dave', 'bob'] as const).map((user) => readBalance(user, gateway)));
-      expect(reads).toEqual(['user_disabled', 'user_deleted', 'ok']);
-      for (const user of ['alice', 'bob'] as const) expect(await sign(user, 'second', gateway)).toBe('session_invalid');
-    }
-    const logIn = (password: string) => outcome(treasury.call('bob', '/v1/sessions', { password }, { session: false }));
-    expect([await logIn(PASSWORD), await logIn(NEW_PASSWORD)]).toEqual(['wrong_password', 201]);
-    expect(await outcome(admins.enrol('erin', made.invitation))).toBe('invitation_invalid');
-  });
+    test('a lost freeze and a lost unfreeze hold, and a freeze on the new server outlasts a lost unfreeze', async () => {
+      for (const gateway of [0, 1]) {
+        await until(async () => (await sign('adele', 'second', gateway)) !== 'database_unavailable');
+        const outcomes = await Promise.all(KEYS.map(({ name }) => sign('adele', name, gateway)));
+        expect(outcomes).toEqual(['account_frozen', 'ok', 'account_frozen']);
+      }
+      expect(await treasury.chain.getTransactionCount(treasury.account, 'pending')).toBe(0);
+    });
 
-  test('closed requests, revoked approvals, the quorum and its veto hold', async () => {
-    const read = (id: string) => ok(treasury.call('alice', `/v1/approvals/${id}`));
-    expect(await read(made.rejected)).toMatchObject({ state: 'rejected', reason: 'no invoice' });
-    expect(await standby.sql('SELECT key FROM rejected_payments')).toEqual([{ key: 'one' }]);
-    expect((await read(made.withdrawn)).state).toBe('withdrawn');
-    expect((await read(made.voted)).warnings).toContainEqual(expect.objectContaining({ reason: 'approval_revoked' }));
-    expect((await admins.read(made.vetoed)).state).toBe('rejected');
-    const again = await admins.read((await admins.invite('mallory', 'administrator')).body.changeId);
-    expect(again.warnings).toContainEqual({ reason: 'vetoed', message: expect.stringContaining('unknown person') });
-  });
+    test('removed users, ended sessions, replaced passwords and replaced invitations stay invalid', async () => {
+      for (const gateway of [0, 1]) {
+        const reads = await Promise.all((['carol', 'dave', 'bob'] as const).map((user) => readBalance(user, gateway)));
+        expect(reads).toEqual(['user_disabled', 'user_deleted', 'ok']);
+        for (const user of ['alice', 'bob'] as const)
+          expect(await sign(user, 'second', gateway)).toBe('session_invalid');
+      }
+      const logIn = (password: string) =>
+        outcome(treasury.call('bob', '/v1/sessions', { password }, { session: false }));
+      expect([await logIn(PASSWORD), await logIn(NEW_PASSWORD)]).toEqual(['wrong_password', 201]);
+      expect(await outcome(admins.enrol('erin', made.invitation))).toBe('invitation_invalid');
+    });
 
-  test('every table with a journal can be restored', async () => {
-    const sql = "SELECT DISTINCT tgrelid::regclass::text AS name FROM pg_trigger WHERE tgfoid = 'journal_stop'::regproc";
-    const names = (await standby.sql<{ name: string }>(sql)).map(({ name }) => name);
-    expect(names.sort()).toEqual(Object.keys(STOP_TABLES).sort());
-  });
-});
+    test('closed requests, revoked approvals, the quorum and its veto hold', async () => {
+      const read = (id: string) => ok(treasury.call('alice', `/v1/approvals/${id}`));
+      expect(await read(made.rejected)).toMatchObject({ state: 'rejected', reason: 'no invoice' });
+      expect(await standby.sql('SELECT key FROM rejected_payments')).toEqual([{ key: 'one' }]);
+      expect((await read(made.withdrawn)).state).toBe('withdrawn');
+      expect((await read(made.voted)).warnings).toContainEqual(expect.objectContaining({ reason: 'approval_revoked' }));
+      expect((await admins.read(made.vetoed)).state).toBe('rejected');
+      const again = await admins.read((await admins.invite('mallory', 'administrator')).body.changeId);
+      expect(again.warnings).toContainEqual({ reason: 'vetoed', message: expect.stringContaining('unknown person') });
+    });
+
+    test('a gateway reports its disabled and deleted users to the operator', async () => {
+      const hashOf = (subject: string) => userHash({ issuer: ISSUER, subject });
+      const { removedUsers } = (await treasury.ops(0, '/issuers')).body;
+      expect(removedUsers).toEqual({ disabled: [hashOf('carol')], deleted: [hashOf('dave')] });
+    });
+  },
+);

@@ -277,6 +277,11 @@ export class Treasury {
     await Promise.all((database.kind === 'embedded' ? [0] : [0, 1]).map((index) => this.#startGateway(index, node)));
   }
 
+  /** Sets the database of the gateways that start next. */
+  useDatabase(database: DatabaseConfig): void {
+    this.#database = database;
+  }
+
   /** Writes database.json, as the operator does. */
   expectDatabase(expected: Partial<ExpectedDatabase>): void {
     this.#write(JSON.stringify({ create: false, closed: false, ...expected }), DATABASE_FILE);

@@ -42,7 +42,7 @@ export function createUserListener(
   tlsPollMs?: number,
 ): { listener: Gateway; tracing: Tracing | undefined; tenants: Tenants } {
   const { nodes, privates, state } = forwarding;
-  const { signer, tickets, disabled } = signing ?? {};
+  const { signer, tickets, disabled } = signing ?? { disabled: issuers.disabled };
   const tenants = new Tenants(config, log, tlsPollMs);
   const tenantCalls = new TenantCalls(forwarding.own, nodes.ownOnly(), () => tenants.limits, metrics.registry);
   const authenticator = new Authenticator(issuers, tickets, config.node, tls, tenants);
@@ -109,7 +109,11 @@ export function createOpsListener(
     tls,
     status,
     evidence,
-    issuers: () => issuers.status(),
+    issuers: () => ({
+      ...issuers.status(),
+      ...(signing === undefined && { removedUsersVersion: issuers.disabledVersion }),
+      removedUsers: signing?.disabled?.current(),
+    }),
     registry: metrics.registry,
     chain: own,
     audit: signing?.audit,

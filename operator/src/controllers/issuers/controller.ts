@@ -3,13 +3,16 @@
  * delays no rollout and a stalled resource still gets new keys.
  */
 
+import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type Key, type KubeObject, keyOf } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { nodeIssuers, signerIssuers } from '../../domain/gateway/issuers.ts';
+import { storedIssuers } from '../../domain/gateway/issuers-secret.ts';
 import { isMaintained } from '../../domain/voting/voters.ts';
 import { instanceKeys } from '../../domain/workload/children/labels.ts';
 import { Controller, type ControllerOptions, type Watch } from '../../runtime/controller.ts';
 import { type GatewayOwner, IssuersReconciler } from './reconciler.ts';
+import { removedUsersOfNode, removedUsersOfSigner } from './removed-users.ts';
 
 const CONCURRENCY = 16;
 /** Short backoff, so that a rejected write does not delay new keys for long. */
@@ -35,17 +38,18 @@ export function issuersControllers(deps: ControllerDeps): Controller[] {
     });
   const children = (component: string): Watch[] =>
     [pods, secrets].map((informer) => ({ informer, keys: (child: KubeObject) => instanceKeys(child, component) }));
-  const signerOfNodes: Watch = {
-    informer: hsmSigners,
-    keys: ({ metadata }: KubeObject) =>
-      quorumNodes
-        .list(metadata.namespace)
-        .filter(({ spec }) => spec.signerRef?.name === metadata.name)
-        .map(keyOf),
-  };
+  const nodesOf = ({ namespace, name }: Key): Key[] =>
+    quorumNodes
+      .list(namespace)
+      .filter(({ spec }) => spec.signerRef?.name === name)
+      .map(keyOf);
+  const signerOfNodes: Watch[] = [
+    { informer: hsmSigners, keys: (signer: KubeObject) => nodesOf(keyOf(signer)) },
+    { informer: secrets, keys: (secret: KubeObject) => instanceKeys(secret, 'signer').flatMap(nodesOf) },
+  ];
   return [
     controller(
-      { name: 'quorumnode-issuers', primary: quorumNodes, watches: [...children('node'), signerOfNodes] },
+      { name: 'quorumnode-issuers', primary: quorumNodes, watches: [...children('node'), ...signerOfNodes] },
       (key) => nodeOwner(deps, key),
     ),
     controller({ name: 'hsmsigner-issuers', primary: hsmSigners, watches: children('signer') }, (key) =>
@@ -60,11 +64,24 @@ function nodeOwner({ informers }: ControllerDeps, key: Key): GatewayOwner | unde
   if (!node || node.spec.suspend || !isMaintained(node)) return undefined;
   const { signerRef } = node.spec;
   const signer = signerRef && informers.hsmSigners.get({ ...key, name: signerRef.name });
-  return { resource: node, issuers: nodeIssuers(node, signer), program: 'goquorum', component: 'node' };
+  const ofSigner = signer && informers.secrets.get({ ...key, name: objectNames.issuers(signer.metadata.name) });
+  return {
+    resource: node,
+    issuers: nodeIssuers(node, signer),
+    removedUsers: (_, stored) => removedUsersOfNode(node, signer, storedIssuers(ofSigner).removedUsers, stored),
+    program: 'goquorum',
+    component: 'node',
+  };
 }
 
 function signerOwner({ informers }: ControllerDeps, key: Key): GatewayOwner | undefined {
   const signer = informers.hsmSigners.get(key);
   if (signer?.spec.placement !== 'Deployment' || signer.metadata.deletionTimestamp) return undefined;
-  return { resource: signer, issuers: signerIssuers(signer), program: 'hsm-signer', component: 'signer' };
+  return {
+    resource: signer,
+    issuers: signerIssuers(signer),
+    removedUsers: removedUsersOfSigner,
+    program: 'hsm-signer',
+    component: 'signer',
+  };
 }

@@ -8,6 +8,7 @@ import type { Jwks } from '../../domain/gateway/jwks.ts';
 import { fetchEvents, nextIssuers } from './decide.ts';
 import { allowedUrl, discoveryUrl, HostNotAllowedError, jwksUriOf, signatureKeysOf } from './documents.ts';
 import { KeySources, type KeysResult } from './key-sources.ts';
+import { removedUsersOfNode, removedUsersOfSigner } from './removed-users.ts';
 
 const issuer = 'https://login.example';
 const key = (kid: string) => ({ kty: 'EC' as const, crv: 'P-256', kid, x: 'AA', y: 'AA' });
@@ -178,4 +179,29 @@ test.each([
   const issuers: IssuerReading[] = [{ issuer, audience: 'a', field: 'f', keys: { kind, jwks: set('a') }, ...fetch }];
   const [condition] = withIssuerKeysCondition([], issuers, 1, new Date(0));
   expect([condition?.status, condition?.reason, issuerFinding(issuers)?.kind]).toEqual([status, reason, finding]);
+});
+
+describe('disabled users', () => {
+  const list = (...disabled: string[]) => ({ disabled, deleted: [] });
+  const tooMany = list(...Array.from({ length: 30_001 }, (_, index) => String(index)));
+
+  test.each([
+    ['are unknown until a pod reports them', [], undefined, null],
+    ['stay while no pod reports them', [], list('a'), list('a')],
+    ['are those of any pod', [list('c', 'b'), list('b')], list('a'), list('b', 'c')],
+    ['are unknown if they do not fit into the Secret', [tooMany], list('a'), null],
+  ])('of a signer %s', (_, reports, stored, expected) => {
+    expect(removedUsersOfSigner(reports, stored)).toEqual(expected);
+  });
+
+  test.each([
+    ["are its Deployment's", {}, 'Deployment', list('new'), list('new')],
+    ['are unknown until its Deployment has a Secret', {}, 'Deployment', undefined, null],
+    ['stay when its signer moves into the pod', {}, 'Sidecar', undefined, list('old')],
+    ['stay when its signer is deleted', {}, undefined, undefined, list('old')],
+    ['are none without signerRef', undefined, undefined, undefined, undefined],
+  ])('of a node %s', (_, signerRef, placement, ofSigner, expected) => {
+    const [node, signer] = [{ spec: { signerRef } }, placement && { spec: { placement } }] as [never, never];
+    expect(removedUsersOfNode(node, signer, ofSigner, list('old'))).toEqual(expected);
+  });
 });

@@ -2,13 +2,17 @@ import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { membershipFinding } from '@quorum-operator/common/api/membership.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
-import { issuersVersion } from '@quorum-operator/common/contracts/issuers-file.ts';
+import {
+  issuersVersion,
+  REMOVED_USERS_FILE,
+  type RemovedUsers,
+} from '@quorum-operator/common/contracts/issuers-file.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { Logger } from 'pino';
 import { Counter } from 'prom-client';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { type DeclaredIssuer, type IssuerSpec, isFetched, readSuppliedKeys } from '../../domain/gateway/issuers.ts';
-import { ISSUERS_KEY, issuersSecret, storedIssuers } from '../../domain/gateway/issuers-secret.ts';
+import { ISSUERS_KEY, issuersSecret, type StoredIssuers, storedIssuers } from '../../domain/gateway/issuers-secret.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { type ChildIdentity, childLabels } from '../../domain/workload/children/labels.ts';
@@ -25,6 +29,8 @@ const REQUEUE_SECONDS = { soon: 2, later: 10 } as const;
 export interface GatewayOwner extends Pick<ChildIdentity, 'program' | 'component'> {
   readonly resource: QuorumNode | HsmSigner;
   readonly issuers: readonly DeclaredIssuer[];
+  /** Returns the disabled users to store, given those that the gateways report and those that are stored. */
+  removedUsers(reports: readonly RemovedUsers[], stored: StoredIssuers['removedUsers']): StoredIssuers['removedUsers'];
 }
 
 /** Keeps the issuers Secret of a resource current, and its gateways current with the Secret. */
@@ -43,7 +49,10 @@ export class IssuersReconciler {
     });
   }
 
-  async reconcile({ resource, issuers, program, component }: GatewayOwner, log: Logger): Promise<Outcome> {
+  async reconcile(
+    { resource, issuers, removedUsers, program, component }: GatewayOwner,
+    log: Logger,
+  ): Promise<Outcome> {
     const { informers, applier, events } = this.#deps;
     const { consortiumRef, organization } = resource.spec;
     const { name, namespace = '' } = resource.metadata;
@@ -61,16 +70,26 @@ export class IssuersReconciler {
     );
     const live = informers.secrets.get({ namespace, name: objectNames.issuers(name) });
     const stored = storedIssuers(live);
-    const next = nextIssuers(read, stored);
+    const reports = gateways.flatMap(({ status }) => status?.removedUsers ?? []);
+    const next = { ...nextIssuers(read, stored), removedUsers: removedUsers(reports, stored.removedUsers) };
     const child = { program, component, instance: name, consortium: consortiumRef.name, organization };
     const secret = issuersSecret(resource, childLabels(child), next);
     const { changed } = await applier.apply(SECRETS, secret, live ?? null);
     if (changed) for (const note of fetchEvents(stored, next)) events.event(resource, note);
 
     const version = issuersVersion(secretText(secret, ISSUERS_KEY)!);
-    const outdated = gateways.filter(({ status }) => status && status.version !== version);
-    await Promise.all(outdated.map(({ pod }) => refreshMount(this.#deps, pod, version, log)));
-    if (outdated.length > 0 || read.some(({ spec, result }) => isFetched(spec) || result?.kind !== 'ok')) {
+    const usersVersion = issuersVersion(secretText(secret, REMOVED_USERS_FILE) ?? '');
+    const outdated = gateways.filter(
+      ({ status }) =>
+        status && (status.version !== version || (status.removedUsersVersion ?? usersVersion) !== usersVersion),
+    );
+    await Promise.all(outdated.map(({ pod }) => refreshMount(this.#deps, pod, `${version}${usersVersion}`, log)));
+    // A signer's pods are polled for their disabled users.
+    if (
+      outdated.length > 0 ||
+      component === 'signer' ||
+      read.some(({ spec, result }) => isFetched(spec) || result?.kind !== 'ok')
+    ) {
       return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.soon };
     }
     // Users' ConfigMaps are not watched.

@@ -8,6 +8,9 @@ import {
   type IssuersFileEntry,
   issuerOriginsSchema,
   issuersFileSchema,
+  REMOVED_USERS_FILE,
+  type RemovedUsers,
+  removedUsersSchema,
 } from '@quorum-operator/common/contracts/issuers-file.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import type { Namespaced } from '@quorum-operator/common/kube/types.ts';
@@ -31,6 +34,8 @@ export interface StoredIssuers {
   readonly issuers: readonly IssuersFileEntry[];
   readonly origins?: readonly IssuerOrigin[] | undefined;
   readonly fetches: readonly FetchOutcome[];
+  /** See REMOVED_USERS_FILE. */
+  readonly removedUsers?: RemovedUsers | null | undefined;
 }
 
 export function issuersSecret(owner: Namespaced, labels: Record<string, string>, stored: StoredIssuers): Secret {
@@ -39,6 +44,7 @@ export function issuersSecret(owner: Namespaced, labels: Record<string, string>,
     [ISSUERS_KEY]: stableJson({ issuers: stored.issuers }),
     [FETCHES_KEY]: stableJson(stored.fetches),
     [ISSUER_ORIGINS_FILE]: stableJson(stored.origins ?? []),
+    ...(stored.removedUsers !== undefined && { [REMOVED_USERS_FILE]: stableJson(stored.removedUsers) }),
   };
   return manifest(
     { kind: 'Secret', name: objectNames.issuers(name), namespace, labels, owner },
@@ -52,5 +58,6 @@ export function storedIssuers(secret: Secret | undefined): StoredIssuers {
   const issuers = issuersFileSchema.safeParse(read(ISSUERS_KEY)).data?.issuers;
   const fetches = z.array(fetchOutcome).safeParse(read(FETCHES_KEY)).data;
   const origins = issuerOriginsSchema.safeParse(read(ISSUER_ORIGINS_FILE)).data;
-  return issuers && fetches ? { issuers, origins, fetches } : { issuers: [], fetches: [] };
+  const removedUsers = removedUsersSchema.nullable().safeParse(read(REMOVED_USERS_FILE)).data;
+  return issuers && fetches ? { issuers, origins, fetches, removedUsers } : { issuers: [], fetches: [] };
 }

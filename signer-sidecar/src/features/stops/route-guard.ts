@@ -16,7 +16,8 @@ export function keepingStops(route: RestRoute, recovery: StopRecovery | undefine
     const server = await copy();
     if (!STOPS.has(route.quorum)) await recovery.awaitRestored(server);
     const response = await route.handle(request);
-    if ((await copy()) !== server) throw databaseUnavailable(new Error('the database server changed during the request'));
+    if ((await copy()) !== server)
+      throw databaseUnavailable(new Error('the database server changed during the request'));
     return response;
   };
   return { ...route, handle };

@@ -75,7 +75,8 @@ async function repeatChange(queries: Queries, stop: Omit<Stop, 'server' | 'at'>)
   const state: State = JSON.parse(stop.state);
   const table = quoted(stop.kind);
   const record = `jsonb_populate_record(NULL::${table}, $1::text::jsonb) AS r`;
-  const equal = (columns: State, prefix = '') => Object.keys(columns).map((name) => `${prefix}${quoted(name)} = r.${quoted(name)}`);
+  const equal = (columns: State, prefix = '') =>
+    Object.keys(columns).map((name) => `${prefix}${quoted(name)} = r.${quoted(name)}`);
   const isRow = equal(JSON.parse(stop.subject), 't.').join(' AND ');
   const run = async (sql: string) => (await queries.query(`${sql} RETURNING 1`, [stop.state])).length > 0;
   if (stop.isRemoved) await run(`DELETE FROM ${table} t USING ${record} WHERE ${isRow}`);

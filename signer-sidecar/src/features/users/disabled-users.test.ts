@@ -1,7 +1,8 @@
-import { expect, test, vi } from 'vitest';
+import { userHash } from '@quorum-operator/common/contracts/issuers-file.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Identity } from '../../base/identity.ts';
 import { Scopes } from '../../base/scopes.ts';
-import { DisabledUsers } from './disabled-users.ts';
+import { StoredDisabledUsers } from './stored-disabled-users.ts';
 
 const user = (subject: string): Identity => ({
   kind: 'token',
@@ -11,11 +12,13 @@ const user = (subject: string): Identity => ({
   expiresAt: 0,
 });
 
-const listOf = (subjects: string[], isComplete = true) => [{ users: subjects.map(user), isComplete }];
+const listOf = (subjects: string[], isComplete = true) => [
+  { users: subjects.map((subject) => ({ ...user(subject), deleted: false })), isComplete },
+];
 
 function setUp() {
   const query = vi.fn();
-  const disabled = new DisabledUsers({ query, whenReady: async () => undefined }, 'alpha');
+  const disabled = new StoredDisabledUsers({ query, whenReady: async () => undefined }, 'alpha');
   const reason = (subject: string, method: string): string => {
     try {
       disabled.admit(user(subject), { method, params: [] });
@@ -65,4 +68,16 @@ test('trusts no list, and drops no user, while gateways restore what a failover 
   expect(await after(['alice'], true)).toEqual(['user_disabled', 'admitted']);
   expect(await after(['bob'], false)).toEqual(['user_disabled', 'user_disabled']);
   expect(await after(['bob'], true)).toEqual(['admitted', 'user_disabled']);
+});
+
+test('stops reporting its list to the nodes when the database has not confirmed it for a while', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { query, disabled } = setUp();
+  query.mockResolvedValueOnce(listOf(['alice'])).mockRejectedValue(new Error('down'));
+  await disabled.refresh();
+  expect(disabled.current()).toEqual({ disabled: [userHash(user('alice'))], deleted: [] });
+  vi.advanceTimersByTime(5_000);
+  await disabled.refresh();
+  expect(disabled.current()).toBeUndefined();
 });

@@ -1,16 +1,11 @@
 /** Denies disabled and deleted users what their JWT alone would allow: sending signed transactions, and reading private state. */
 
+import { type RemovedUsers, userHash } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { type Call, dependenceOf } from '../../adapters/geth/forward/private-reads.ts';
-import type { Store } from '../../adapters/store/store.ts';
 import { RpcError, usersNotRead } from '../../base/errors.ts';
-import { type Identity, identityKey } from '../../base/identity.ts';
+import type { Identity } from '../../base/identity.ts';
 import { isFilterMethod } from '../../base/methods.ts';
-import { Repeater } from '../../base/repeater.ts';
 import { userDeleted, userDisabled } from './refusals.ts';
-import { removedUsers } from './rows.ts';
-
-/** Maximum delay until a change at another gateway takes effect. */
-const REFRESH_MS = 2_000;
 
 const PAYLOAD_METHODS: ReadonlySet<string> = new Set([
   'eth_getPrivateTransactionByHash',
@@ -36,51 +31,22 @@ function isDenied(call: Call): boolean {
 
 /** The organization's disabled and deleted users, kept in memory so that reads cost no query and survive a database outage. */
 export class DisabledUsers {
-  readonly #store: Pick<Store, 'query' | 'whenReady'>;
-  readonly #organization: string;
   readonly #followers = new Set<{ user: string; end(): void }>();
-  /** Each user's refusal, by `identityKey`. Undefined until the first successful read. */
+  /** Each user's refusal, by `userHash`. Undefined while the users are unknown. */
   #disabled: ReadonlyMap<string, () => RpcError> | undefined;
-  #started = 0;
-  #applied = 0;
-  readonly #repeater = new Repeater();
 
-  constructor(store: Pick<Store, 'query' | 'whenReady'>, organization: string) {
-    this.#store = store;
-    this.#organization = organization;
-  }
-
-  start(): void {
-    this.#store.whenReady().then(
-      () => this.refresh(),
-      () => undefined,
-    );
-    this.#repeater.startInterval(() => this.refresh(), REFRESH_MS);
-  }
-
-  stop(): void {
-    void this.#repeater.stop();
-  }
-
-  /** Keeps the last list if the database is unavailable, and only extends it while a failover is being repaired. Never rejects. */
-  async refresh(): Promise<void> {
-    this.#started += 1;
-    const generation = this.#started;
-    const read = await removedUsers(this.#store, this.#organization).catch(() => undefined);
-    // A slow query must not overwrite the result of a later one.
-    if (read === undefined || generation < this.#applied) return;
+  /** Replaces the list. With null, every user is treated as disabled, but gets a retryable error. */
+  set(users: RemovedUsers | null): void {
     const before = this.#disabled;
-    if (!read.isComplete && before === undefined) return;
-    const now = new Map(read.isComplete ? [] : before);
-    for (const user of read.users) now.set(identityKey(user), user.deleted ? userDeleted : userDisabled);
-    this.#applied = generation;
-    this.#disabled = now;
-    for (const { user, end } of this.#followers) if (now.has(user) && !before?.has(user)) end();
+    const entries = (users: string[], refusal: () => RpcError) => users.map((user) => [user, refusal] as const);
+    const now = users && new Map([...entries(users.disabled, userDisabled), ...entries(users.deleted, userDeleted)]);
+    this.#disabled = now ?? undefined;
+    for (const { user, end } of this.#followers) if (now?.has(user) && !before?.has(user)) end();
   }
 
   /** Whether the last list that was read has the user. */
   has(identity: Identity): boolean {
-    return this.#disabled?.has(identityKey(identity)) === true;
+    return this.#disabled?.has(userHash(identity)) === true;
   }
 
   /** @throws RpcError user_disabled, user_deleted; database_unavailable until the list has been read */
@@ -103,13 +69,13 @@ export class DisabledUsers {
 
   /** Calls `end` when the user is disabled or deleted. Call the returned function when the WebSocket closes. */
   follow(identity: Identity, end: () => void): () => void {
-    const follower = { user: identityKey(identity), end };
+    const follower = { user: userHash(identity), end };
     this.#followers.add(follower);
     return () => this.#followers.delete(follower);
   }
 
   #refusalOf(identity: Identity): (() => RpcError) | undefined {
     if (this.#disabled === undefined) return identity.kind === 'certificate' ? undefined : usersNotRead;
-    return this.#disabled.size > 0 ? this.#disabled.get(identityKey(identity)) : undefined;
+    return this.#disabled.size > 0 ? this.#disabled.get(userHash(identity)) : undefined;
   }
 }

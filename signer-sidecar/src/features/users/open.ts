@@ -7,18 +7,18 @@ import type { Metrics } from '../../base/metrics.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import type { AuditLog } from '../audit/log.ts';
 import { Access } from './access.ts';
-import { DisabledUsers } from './disabled-users.ts';
 import { Organization, type OrganizationParts } from './organization.ts';
 import { guardRoute } from './route-guard.ts';
 import type { CredentialServices } from './routes.ts';
 import { Sessions } from './sessions.ts';
 import { pinMemoryKey } from './shared-pin-memory.ts';
+import { StoredDisabledUsers } from './stored-disabled-users.ts';
 import { TokenReplacement } from './token-replacement.ts';
 import { Users } from './users.ts';
 
 export interface Credentials {
   readonly access: Access;
-  readonly disabled: DisabledUsers;
+  readonly disabled: StoredDisabledUsers;
   readonly services: CredentialServices;
   guard(route: RestRoute): RestRoute;
   /** Drops the cached grants that were revoked, and reads the disabled users again. */
@@ -63,7 +63,7 @@ export function openCredentials(parts: CredentialParts): Credentials {
   });
   const access = new Access(organization);
   const sessions = new Sessions(organization, access, signer.sessions);
-  const disabled = new DisabledUsers(parts.readStore ?? store, node.organization);
+  const disabled = new StoredDisabledUsers(parts.readStore ?? store, node.organization);
   const users = new Users(organization, access, () => disabled.refresh());
   metrics.gauge(
     'quorum_signer_open_grants',

@@ -2,10 +2,10 @@
 import type { Identity } from '../../base/identity.ts';
 import type { RestRequest, RestRoute } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE, Scopes } from '../../base/scopes.ts';
-import type { DisabledUsers } from './disabled-users.ts';
 import type { Organization } from './organization.ts';
 import { notAdministrator, notEnrolled, userDeleted, userDisabled } from './refusals.ts';
 import { activeAdministrators, findUser, isDeletedUser } from './rows.ts';
+import type { StoredDisabledUsers } from './stored-disabled-users.ts';
 
 type Directory = Pick<Organization, 'store' | 'name' | 'guarded'>;
 
@@ -15,7 +15,7 @@ interface CallerStatus {
 }
 
 /** Wraps a route so that it refuses disabled and deleted users, and honours `signer:admin` only for an active administrator. */
-export function guardRoute(route: RestRoute, organization: Directory, disabled: DisabledUsers): RestRoute {
+export function guardRoute(route: RestRoute, organization: Directory, disabled: StoredDisabledUsers): RestRoute {
   const { verifiesUser, readerScope } = route;
   if (verifiesUser === true) return route;
   const handle = async (request: RestRequest) => {

@@ -71,14 +71,14 @@ export async function listUsers(queries: Queries, organization: string): Promise
   return rows.map(userRecord);
 }
 
-export interface RemovedUsers {
+interface RemovedUserRows {
   readonly users: readonly (AuditActor & { readonly deleted: boolean })[];
   /** False after a failover, until all gateways have restored their stops. */
   readonly isComplete: boolean;
 }
 
-export async function removedUsers(queries: Queries, organization: string): Promise<RemovedUsers> {
-  const [row] = await queries.query<RemovedUsers>(
+export async function removedUsers(queries: Queries, organization: string): Promise<RemovedUserRows> {
+  const [row] = await queries.query<RemovedUserRows>(
     `SELECT coalesce(json_agg(u), '[]') AS users, NOT ${IS_UNCHECKED} AS "isComplete" FROM (
        SELECT issuer, subject, true AS deleted FROM deleted_users WHERE organization = $1
        UNION ALL SELECT issuer, subject, false FROM users WHERE organization = $1 AND state = 'disabled') AS u`,

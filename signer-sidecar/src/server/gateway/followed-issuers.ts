@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import {
   ISSUER_ORIGINS_FILE,
   type IssuersFileEntry,
@@ -12,6 +13,8 @@ import {
   issuersFileSchema,
   issuersVersion,
   type LoadedIssuer,
+  REMOVED_USERS_FILE,
+  removedUsersSchema,
 } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { decodeJwt, decodeProtectedHeader } from 'jose';
 import type { Logger } from 'pino';
@@ -21,6 +24,7 @@ import { Repeater } from '../../base/repeater.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import type { AcceptedIssuers } from '../../features/configuration/accepted-issuers.ts';
 import { isSame } from '../../features/configuration/configuration.ts';
+import { DisabledUsers } from '../../features/users/disabled-users.ts';
 import { TokenVerifier } from './tokens.ts';
 
 export interface FollowOptions {
@@ -46,6 +50,10 @@ export interface IssuerSupervisor {
 }
 
 export class FollowedIssuers extends TokenVerifier {
+  /** The disabled users of a signer in other pods. They come with that signer's issuers, so neither applies alone. */
+  readonly disabled = new DisabledUsers();
+  /** `issuersVersion` of the file that `disabled` comes from. */
+  disabledVersion: string | undefined;
   readonly #file: string | undefined;
   readonly #log: Logger;
   readonly #options: FollowOptions;
@@ -76,6 +84,7 @@ export class FollowedIssuers extends TokenVerifier {
     this.#options = { ...defaults, ...options };
     if (file === undefined) this.#declared = { issuers: configured, at: Date.now() };
     else this.#repeater.startInterval(() => this.reload(), this.#options.pollMs);
+    this.#loadDisabled('');
     this.review();
     this.reload();
   }
@@ -113,6 +122,7 @@ export class FollowedIssuers extends TokenVerifier {
   /** If the file is missing or invalid, the current issuers stay in effect. */
   reload(): void {
     const files = this.#file === undefined ? undefined : readMount(this.#file);
+    if (files !== undefined) this.#loadDisabled(files.removedUsers);
     if (files === undefined || (issuersVersion(files.text) === this.#version && files.origins === this.#origins))
       return;
     this.#version = issuersVersion(files.text);
@@ -149,6 +159,16 @@ export class FollowedIssuers extends TokenVerifier {
 
   close(): void {
     void this.#repeater.stop();
+  }
+
+  /** An invalid list counts as unknown. */
+  #loadDisabled(text: string): void {
+    const version = issuersVersion(text);
+    if (version === this.disabledVersion) return;
+    this.disabledVersion = version;
+    this.disabled.set(
+      text === '' ? { disabled: [], deleted: [] } : (removedUsersSchema.safeParse(parseJson(text)).data ?? null),
+    );
   }
 
   #replace(issuers: readonly IssuersFileEntry[]): void {
@@ -214,14 +234,17 @@ function keysOf(issuers: readonly IssuersFileEntry[]): KeyName[] {
   );
 }
 
-/** Reads both files from the same version of the mount, so that keys never get the origin of other keys. */
-function readMount(file: string): { text: string; origins: string; at: number } | undefined {
+/** Reads all files from the same version of the mount, so that keys never get the origin of other keys. */
+function readMount(file: string): { text: string; origins: string; removedUsers: string; at: number } | undefined {
   try {
     const resolved = realpathSync.native(file);
-    const path = join(dirname(resolved), ISSUER_ORIGINS_FILE);
-    // Issuers last: if the kubelet deletes this version meanwhile, the origins must not seem absent.
-    const origins = existsSync(path) ? readFileSync(path, 'utf8') : '[]';
-    return { origins, text: readFileSync(resolved, 'utf8'), at: statSync(resolved).ctimeMs };
+    const beside = (name: string, ifAbsent: string): string => {
+      const path = join(dirname(resolved), name);
+      return existsSync(path) ? readFileSync(path, 'utf8') : ifAbsent;
+    };
+    // Issuers last: if the kubelet deletes this version meanwhile, the other files must not seem absent.
+    const [origins, removedUsers] = [beside(ISSUER_ORIGINS_FILE, '[]'), beside(REMOVED_USERS_FILE, '')];
+    return { origins, removedUsers, text: readFileSync(resolved, 'utf8'), at: statSync(resolved).ctimeMs };
   } catch {
     return undefined;
   }

@@ -148,7 +148,14 @@ export class Signer {
     const bind = (): Promise<void> => bindAccounts(store, this.accounts, parts.chainConfig);
     this.recovery =
       store.kind === 'postgres'
-        ? new FailoverRecovery({ store, chain, audit: this.#audit, log, bindAccounts: bind, onRestored: parts.onRestored })
+        ? new FailoverRecovery({
+            store,
+            chain,
+            audit: this.#audit,
+            log,
+            bindAccounts: bind,
+            onRestored: parts.onRestored,
+          })
         : undefined;
     this.#checkpoints = this.#checkpointer();
     this.context = this.#newContext();

@@ -63,7 +63,12 @@ ${[
   journaled('end', unexpired('DELETE', 'sessions'), 'id'),
   journaled('end', unexpired('DELETE', 'websocket_tickets'), 'ticket_hash'),
   journaled('end', unexpired('UPDATE OF code_hash OR DELETE', 'invitations'), 'code_hash', 'removed'),
-  journaled('vote', 'UPDATE OF user_id ON approval_votes FOR EACH ROW', 'approval_id, issuer, subject', 'user_id, roles'),
+  journaled(
+    'vote',
+    'UPDATE OF user_id ON approval_votes FOR EACH ROW',
+    'approval_id, issuer, subject',
+    'user_id, roles',
+  ),
   journaled('end', 'UPDATE OF closed ON approval_requests FOR EACH ROW', 'id', `kind, ${CLOSURE}`),
   journaled('veto', "UPDATE ON changes FOR EACH ROW WHEN (NEW.closed = 'rejected')", 'id'),
   journaled('end', "UPDATE ON changes FOR EACH ROW WHEN (NEW.closed <> 'rejected')", 'id', `closed_at, ${CLOSURE}`),
