@@ -2,6 +2,7 @@
 
 import type { CallView } from '@quorum-operator/common/contracts/call.ts';
 import type { RequestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
+import type { Tally } from '@quorum-operator/common/contracts/tally.ts';
 export interface User {
   readonly issuer: string;
   readonly subject: string;
@@ -120,7 +121,7 @@ export interface Balances {
     readonly name: string;
     readonly address: string;
     readonly retired?: true;
-    readonly frozen?: { readonly missingTransactions?: number };
+    readonly frozen?: { readonly missingTransactions?: number; readonly held?: Tally; readonly beyondRecall?: Tally };
     readonly balances: readonly Balance[];
   }[];
 }

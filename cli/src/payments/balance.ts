@@ -6,7 +6,7 @@ import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { queryOf } from '../gateway/pages.ts';
 import type { Balance, Balances } from '../gateway/responses.ts';
 import { inTokenUnits } from './amounts.ts';
-import { missingHint } from './freeze.ts';
+import { freezeHints } from './freeze.ts';
 import { type Listing, listOutputOption, renderList } from './rows.ts';
 
 export const balance: Runnable = command({
@@ -32,7 +32,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     );
     const rows = found.accounts.flatMap((holder) => holder.balances.map((each) => ({ ...each, holder })));
     process.stdout.write(output === 'json' ? printableJson(found) : renderList(balanceListing, rows, output));
-    if (output === 'text') process.stdout.write(renderLimits(rows) + found.accounts.map(missingHint).join(''));
+    if (output === 'text') process.stdout.write(renderLimits(rows) + found.accounts.map(freezeHints).join(''));
     const unreadable = rows.filter(({ error }) => error !== undefined);
     for (const { holder, token = 'the coin', error } of unreadable) {
       process.stderr.write(`${printable(`Cannot read ${token} for account ${holder.name}: ${error!.message}`)}\n`);

@@ -1,4 +1,6 @@
+import type { Tally } from '@quorum-operator/common/contracts/tally.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
+import { tallyText } from '@quorum-operator/common/formats/tally.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
@@ -17,8 +19,11 @@ interface Account {
     readonly by: User;
     readonly reason?: string;
     readonly missingTransactions?: number;
+    readonly held?: Tally;
+    readonly beyondRecall?: Tally;
     readonly later?: readonly { readonly since: string; readonly by: User; readonly reason?: string }[];
   };
+  readonly cancelled?: Tally;
 }
 
 const MISSING_COLUMNS = ['hash', 'nonce', 'block', 'to', 'recipient', 'amount'] as const;
@@ -38,19 +43,30 @@ const PERMISSIONS =
 export const freeze: Runnable = command({
   name: 'freeze',
   usage: ['ACCOUNT [options]'],
-  description: `Stop all signing for an account, given by name or address. Once the command succeeds, no gateway signs anything new for a user. Transactions that are already signed are still sent. The command needs no password.
+  description: `Stop all signing for an account, given by name or address. Once the command succeeds, no gateway signs or sends anything for a user. The command shows which signed transactions the signer holds, and which are beyond recall because a node may have them. Only --cancel-held needs your password or session.
 
 ${PERMISSIONS}`,
   examples: {
     'Freeze the account named default': 'default --reason "suspected fraud" -n demo-alpha --token-file token.jwt',
+    'Also cancel its held transactions': 'default --cancel-held -n demo-alpha --token-file token.jwt',
   },
   arguments: '<account>',
-  options: { '--reason <TEXT>': 'Reason to record', ...outputOption, ...signerGatewayOptions },
+  options: {
+    '--reason <TEXT>': 'Reason to record',
+    '--cancel-held': 'Also cancel the signed transactions that no gateway has sent',
+    ...outputOption,
+    ...proofOptions,
+    ...signerGatewayOptions,
+  },
   async run(values, [account = '']) {
-    const path = `${pathOf(account)}/freeze`;
-    const changed = await withGateway(values, (gateway) =>
-      gateway.call<Account>('POST', path, { reason: values.reason }),
-    );
+    const path = pathOf(account);
+    const body = { reason: values.reason };
+    const changed = await withGateway(values, async (gateway) => {
+      // The freeze does not wait for a password.
+      const frozen = await gateway.call<Account>('POST', `${path}/freeze`, body);
+      if (!values['cancel-held']) return frozen;
+      return withProof(values, (proof) => gateway.call<Account>('POST', `${path}/cancel-held`, body, proof));
+    });
     process.stdout.write(values.output === 'json' ? printableJson(changed) : renderAccount(changed));
     return 0;
   },
@@ -59,7 +75,7 @@ ${PERMISSIONS}`,
 export const unfreeze: Runnable = command({
   name: 'unfreeze',
   usage: ['ACCOUNT [options]'],
-  description: `Resume signing for a frozen account, given by name or address. The command needs your password or session.
+  description: `Resume signing for a frozen account, given by name or address. Its held transactions are then sent, unless you cancel them first with kubectl quorum freeze --cancel-held. The command needs your password or session.
 
 A database that is behind the chain freezes the account. List the transactions that it lacks with --show-missing first: after the unfreeze, the signer would pay their references again.
 
@@ -121,18 +137,37 @@ export function renderMissing({ count, pending, transactions }: Missing): string
   return `${table([MISSING_COLUMNS.map((column) => column.toUpperCase()), ...rows])}\n${summary}\n`;
 }
 
-function renderAccount({ name, address, frozen }: Account): string {
+function renderAccount({ name, address, frozen, cancelled }: Account): string {
   const account = `Account ${name} (${address})`;
   if (frozen === undefined) return `${printable(`${account} is unfrozen, and can sign again.`)}\n`;
   const lines = [frozen, ...(frozen.later ?? []).toReversed()].map(
     ({ by, since, reason }, at) =>
       `${at === 0 ? `${account} was frozen` : 'It was frozen again'} by ${personText(by)} at ${since}.${reason === undefined ? '' : ` Reason: ${reason}`}`,
   );
-  return `${lines.map(printable).join('\n')}\n${missingHint({ name, frozen })}`;
+  if (cancelled) lines.push(`Cancelled: ${tallyText(cancelled)}.`);
+  if (cancelled?.unproven) lines.push(UNPROVEN_CANCELLED);
+  return `${lines.map(printable).join('\n')}\n${freezeHints({ name, frozen })}`;
+}
+
+const UNPROVEN_CANCELLED =
+  'The database was restarted or replaced while they were held, so a node may have some. Their references are free once empty transactions have taken their nonces. Keep a session open until then.';
+
+type Holder = Pick<Balances['accounts'][number], 'name' | 'frozen'>;
+
+/** Returns the lines about a frozen account's unmined and missing transactions, or nothing. */
+export function freezeHints({ name, frozen }: Holder): string {
+  const { held, beyondRecall } = frozen ?? {};
+  const lines = [];
+  if (held?.count) {
+    lines.push(`Held in the signer: ${tallyText(held)}. Unfreezing sends them.`);
+    lines.push(`Cancel them with: kubectl quorum freeze ${name} --cancel-held`);
+  }
+  if (beyondRecall?.count) lines.push(`Beyond recall: ${tallyText(beyondRecall)}. They can still be mined.`);
+  return lines.map((line) => `${printable(line)}\n`).join('') + missingHint({ name, frozen });
 }
 
 /** Returns a line for a frozen account whose transactions the database lacks, or nothing. */
-export function missingHint({ name, frozen }: Pick<Balances['accounts'][number], 'name' | 'frozen'>): string {
+function missingHint({ name, frozen }: Holder): string {
   if (frozen?.missingTransactions === undefined) return '';
   const list = `kubectl quorum unfreeze ${name} --show-missing`;
   return `${printable(`The database lacks ${frozen.missingTransactions} of the transactions of account ${name}. List them with: ${list}`)}\n`;

@@ -11,12 +11,13 @@ interface Replacement {
   readonly gasPrice: string;
   readonly cancel: boolean;
   readonly next?: number;
+  readonly held?: true;
 }
 
 export const replace: Runnable = command({
   name: 'replace',
   usage: ['ID [options]'],
-  description: `Send an unmined transaction again at a higher gas price, or cancel it. ID is its id, its hash, or ACCOUNT:NONCE. It keeps its id, idempotency key and reference. The earlier transaction can still be mined instead, so check the outcome with kubectl quorum payments. The command needs your password or session.
+  description: `Send an unmined transaction again at a higher gas price, or cancel it. ID is its id, its hash, or ACCOUNT:NONCE. It keeps its id, idempotency key and reference. The earlier transaction can still be mined instead, so check the outcome with kubectl quorum payments. A transaction that the signer still holds is cancelled at once, also where gas is free or the account is frozen. The command needs your password or session.
 
 Permissions: access to the gateway (docs/gateway-access.md), and the JWT of the sender or an administrator, with the scope rpc://eth_sendTransaction.`,
   examples: {
@@ -59,9 +60,10 @@ const nextOf = (last: Replacement | undefined): string | undefined =>
   last?.next === undefined ? undefined : `${last.account}:${last.next}`;
 
 function render(replacements: readonly Replacement[]): string {
-  const lines = replacements.map(
-    ({ nonce, cancel, gasPrice, hash }) =>
-      `Sent ${cancel ? 'a cancellation' : 'a replacement'} for nonce ${nonce} at ${gasPrice} wei per gas, as transaction ${hash}.`,
+  const lines = replacements.map(({ nonce, cancel, gasPrice, hash, held }) =>
+    held && cancel
+      ? `Cancelled the held transaction ${hash} with nonce ${nonce}.`
+      : `${held ? 'Stored' : 'Sent'} ${cancel ? 'a cancellation' : 'a replacement'} for nonce ${nonce} at ${gasPrice} wei per gas, as transaction ${hash}.`,
   );
   const next = nextOf(replacements.at(-1));
   if (next !== undefined) lines.push(`Transaction ${next} also offers too little, and was not replaced.`);

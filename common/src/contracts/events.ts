@@ -60,7 +60,7 @@ const eventData = statementEntry
     changeKind: z.string().optional().meta({ description: 'The `kind` of the change, such as recovery.' }),
     description: z.array(z.string()).optional().meta({ description: 'What a change does, for people.' }),
     reason: z.string().optional(),
-    outcome: z.enum(['moved', 'not_moved', 'reverted', 'replaced', 'unconfirmed']).optional(),
+    outcome: z.enum(['moved', 'not_moved', 'reverted', 'replaced', 'cancelled', 'unconfirmed']).optional(),
     received: z.string().optional().meta({ description: 'Base units that the recipient received.' }),
   });
 

@@ -46,7 +46,8 @@ const summary = {
 };
 
 export const strandedStepField = z.string().optional().meta({
-  description: "Set while validators leave the account's next transaction out of blocks that have room for it.",
+  description:
+    'Set while the account is frozen, or validators leave its next transaction out of blocks that have room for it.',
 });
 
 const rowResult = fileRow.extend({

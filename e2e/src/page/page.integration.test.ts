@@ -5,6 +5,7 @@ import { PAYEES_FILE } from '@quorum-operator/common/policies/document.ts';
 import { transferData } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { accountFrozen } from '@quorum-operator/signer-sidecar/base/errors.ts';
 import { Signatures } from '@quorum-operator/signer-sidecar/features/signing/signatures.ts';
+import { SendWindows } from '@quorum-operator/signer-sidecar/features/transactions/send-window.ts';
 import { marketTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/market.ts';
 import { parseEther, toQuantity } from 'ethers';
 import type { Browser } from 'playwright-core';
@@ -325,6 +326,36 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.pressAndSign('Unfreeze account');
     await tab.button('Freeze').waitFor();
     expect(await frozen()).toBeUndefined();
+  });
+
+  test('shows what a freeze holds, and lets an administrator cancel it', async () => {
+    const received = await bank.watch(ACME);
+    const session = { 'quorum-session': (await bank.rest('paula', '/v1/sessions', { password: PASSWORD })).secret };
+    // A closed send window stands in for a backlog.
+    const limitFor = vi.spyOn(SendWindows.prototype, 'limitFor').mockResolvedValue(0);
+    const read = vi.spyOn(SendWindows.prototype, 'read').mockRejectedValue(new Error('stalled'));
+    onTestFinished(() => void [limitFor, read].map((spy) => spy.mockRestore()));
+    const payment = { receiver: ACME, token: bank.token, amountUnits: 'token', wait: 0 };
+    const pay = (amount: string) =>
+      bank.rest('paula', '/v1/transfers', { ...payment, amount, reference: `held/${amount}` }, session);
+    const { id } = await pay('1200');
+    await pay('34.5');
+    const tab = await visit('adele');
+    await tab.press('Freeze');
+    await tab.press('Freeze account');
+    await tab.sees('Held: 2 transactions (1,234.50 EURT)');
+    await tab.audit('held');
+    await tab.press('Cancel held transactions');
+    await tab.audit('cancel-held');
+    await tab.pressAndSign('Cancel them');
+    await tab.sees('Cancelled: 2 transactions (1,234.50 EURT)');
+    await tab.audit('cancelled');
+    await tab.press('Unfreeze');
+    await tab.press('Unfreeze account');
+    await tab.button('Freeze').waitFor();
+    await tab.page.goto(`${bank.url}#/payments/${id}`);
+    await tab.sees('cancelled before it was sent');
+    expect(await received()).toBe(0n);
   });
 
   test('signs out of every tab, ends the sessions of this browser only, and leaves the provider', async () => {

@@ -8,15 +8,16 @@ import { TestChain } from '@quorum-operator/signer-sidecar/test/gateway/gateway-
  * Starts anvil behind a proxy that mines only between requests. While anvil mines block N + 1, it can answer for block N
  * with the state of N + 1, which a statement would report as an unexplained difference.
  */
-export async function startConsistentAnvil(blockMs = 1_000): Promise<{ url: string; stop(): Promise<void> }> {
+export async function startConsistentAnvil(isStalled: () => boolean): Promise<{ url: string; stop(): Promise<void> }> {
   const anvil = await TestChain.start('istanbul', ['--no-mining']);
   const requests: Promise<unknown>[] = [];
   let mining: Promise<unknown> | undefined;
   const timer = setInterval(() => {
+    if (isStalled()) return;
     mining ??= Promise.allSettled(requests.splice(0))
       .then(() => anvil.rpc('evm_mine'))
       .finally(() => (mining = undefined));
-  }, blockMs);
+  }, 1_000);
   const forward = async (body: string): Promise<string> => {
     await mining;
     return (await fetch(anvil.url, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).text();

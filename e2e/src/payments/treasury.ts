@@ -48,6 +48,8 @@ import type { PricedChain } from './priced-chain.ts';
 const log = pino({ level: 'silent' });
 const binary = process.env.GOQUORUM_BIN;
 const SCOPES = 'rpc://eth_* rpc://personal_sign rpc://eth_signTypedData_v4';
+/** The operator's APIs, and `miner` for `stall`. */
+const HTTP_API = 'eth,net,web3,txpool,istanbul,admin,miner';
 
 export const CHAIN: string = binary === undefined ? 'anvil' : 'GoQuorum';
 
@@ -128,6 +130,7 @@ export class Treasury {
   /** Requests in flight by gateway, and the gateway that takes no new ones. */
   readonly #calls = [new Set<Promise<Reply>>(), new Set<Promise<Reply>>()];
   #restarting: number | undefined;
+  #isStalled = false;
 
   readonly #outsiderKey = Wallet.createRandom();
   /** Absent where gas is free. */
@@ -193,7 +196,7 @@ export class Treasury {
 
   async #startChain(): Promise<string> {
     if (binary === undefined) {
-      const chain = await startConsistentAnvil();
+      const chain = await startConsistentAnvil(() => this.#isStalled);
       this.#cleanUps.push(() => chain.stop());
       return chain.url;
     }
@@ -201,10 +204,26 @@ export class Treasury {
       this.#cleanUps.push(() => this.priced!.stop());
       return this.priced.start(binary, this.#outsiderKey.address);
     }
-    const network = await LocalNetwork.start(binary, { validators: 1 });
+    const network = await LocalNetwork.start(binary, { validators: 1, extraArgs: ['--http.api', HTTP_API] });
     this.#cleanUps.push(() => network.remove());
     await network.until('block 1', 60, async () => (await network.blockNumber(network.nodes[0]!)) >= 1);
     return `http://127.0.0.1:${network.nodes[0]!.httpPort}`;
+  }
+
+  /** Stops sealing blocks. The node keeps its pool, and still responds. */
+  async stall(): Promise<void> {
+    this.#isStalled = true;
+    if (binary !== undefined) await this.chain.send('miner_stop', []);
+  }
+
+  /** Waits until the stalled chain's head is so old that the send window is 64. */
+  async untilHalted(): Promise<void> {
+    await until(async () => Date.now() / 1000 - (await this.chain.getBlock('latest'))!.timestamp > 10.5);
+  }
+
+  async resume(): Promise<void> {
+    this.#isStalled = false;
+    if (binary !== undefined) await this.chain.send('miner_start', []);
   }
 
   async #startGateway(index: number, url = this.#url): Promise<void> {

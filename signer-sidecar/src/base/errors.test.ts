@@ -63,6 +63,7 @@ const rows: Row[] = [
   ['usersNotRead', errors.usersNotRead(), -32603, 503, 503, 'database_unavailable', true],
   ['gatewayOutdated', errors.gatewayOutdated(), -32603, 503, 503, 'database_unavailable', true],
   ['referenceConflict', errors.referenceConflict({ approvalId: 'a' }), -32000, 409, 409, 'reference_conflict', false],
+  ['accountNotFrozen', errors.accountNotFrozen('default'), -32000, 409, 409, 'account_not_frozen', false],
   ['notReplaceable', errors.notReplaceable('it is mined', 'Read it.'), -32000, 409, 409, 'not_replaceable', false],
   ['transactionCancelled', errors.transactionCancelled('a'), -32000, 409, 409, 'cancelled', false],
   ['cursorExpired', errors.cursorExpired(30), -32602, 410, 410, 'cursor_expired', false],

@@ -120,6 +120,17 @@ export type Purpose =
       confirmations: AuditActor[];
       reason?: string | undefined;
     }
+  /** No signature: the held transactions with these nonces were cancelled. The counts and totals are those of a `Tally`. */
+  | {
+      kind: 'cancellation';
+      firstNonce: number;
+      lastNonce: number;
+      count: number;
+      private: number;
+      totals: { token?: string | undefined; operation?: 'mint' | undefined; count: number; amount: string }[];
+      unproven?: true | undefined;
+      reason?: string | undefined;
+    }
   /** No signature: an administrator stopped or resumed signing. */
   | { kind: 'freeze'; action: 'freeze' | 'unfreeze'; reason?: string | undefined };
 

@@ -22,13 +22,23 @@ export type Fields = Readonly<Record<string, string | undefined>>;
 
 interface FormProps extends Parent {
   readonly submit: string;
+  /** The label of the button for `onCancel`. */
+  readonly dismiss?: string;
   readonly kind?: 'primary' | 'danger';
   readonly layout?: 'stack' | 'inline';
   onSubmit(fields: Fields, form: FormData): Promise<unknown>;
   onCancel?(): void;
 }
 
-export function Form({ submit, kind = 'primary', layout = 'stack', onSubmit, onCancel, children }: FormProps): VNode {
+export function Form({
+  submit,
+  dismiss = 'Cancel',
+  kind = 'primary',
+  layout = 'stack',
+  onSubmit,
+  onCancel,
+  children,
+}: FormProps): VNode {
   const { busy, error, run } = useAction();
   const send = (event: Event): void => {
     event.preventDefault();
@@ -49,7 +59,7 @@ export function Form({ submit, kind = 'primary', layout = 'stack', onSubmit, onC
         >
           {busy ? 'Please wait…' : submit}
         </button>
-        {onCancel && <Button onClick={onCancel}>Cancel</Button>}
+        {onCancel && <Button onClick={onCancel}>{dismiss}</Button>}
       </div>
     </form>
   );

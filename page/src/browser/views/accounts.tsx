@@ -1,4 +1,5 @@
 import { personText } from '@quorum-operator/common/formats/person.ts';
+import { tallyText } from '@quorum-operator/common/formats/tally.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { problemOf } from '../api/errors.ts';
@@ -18,6 +19,9 @@ interface Props {
   readonly account: Account;
   reload(): void;
 }
+
+const UNPROVEN =
+  'The database was restarted or replaced, so the network may have some of them. Their references are free only once the network has confirmed the cancellation.';
 
 export function Accounts(): VNode {
   const { api, can } = useApp();
@@ -72,10 +76,67 @@ function AccountCard({ account, reload }: Props): VNode {
           )}
         </Notice>
       )}
+      {frozen && <Unmined account={account} reload={reload} />}
       {tokensFirst.map((balance) => (
         <Balance key={balance.token} {...balance} />
       ))}
     </section>
+  );
+}
+
+const textOf = (tally: Schemas['Tally']): string => plainAmounts(tallyText(tally));
+
+/** The signed transactions of a frozen account that are in no block. */
+function Unmined({ account: { name, address, frozen }, reload }: Props): VNode {
+  const { api, can } = useApp();
+  const [isOpen, setOpen] = useState(false);
+  const [cancelled, setCancelled] = useState<Schemas['Tally']>();
+  const { held, beyondRecall } = frozen!;
+  const cancel = async ({ reason }: Fields): Promise<void> => {
+    const input = { params: { account: address }, body: { reason }, signs: true };
+    setCancelled((await api.call('post', '/v1/accounts/{account}/cancel-held', input).finally(reload)).cancelled);
+    setOpen(false);
+  };
+  return (
+    <>
+      {cancelled && (
+        <Notice tone={cancelled.unproven ? 'warn' : 'good'} title={`Cancelled: ${textOf(cancelled)}`}>
+          {cancelled.unproven ? UNPROVEN : 'They paid nothing, and their references can be used again.'}
+        </Notice>
+      )}
+      {held !== undefined && held.count > 0 && (
+        <Notice tone="warn" title={`Held: ${textOf(held)}`}>
+          They are signed, and stay here while the account is frozen. Unfreezing sends them.
+        </Notice>
+      )}
+      {can.freeze && Boolean(held?.count) && (
+        <div>
+          <Button onClick={() => setOpen(true)}>Cancel held transactions</Button>
+        </div>
+      )}
+      {beyondRecall !== undefined && beyondRecall.count > 0 && (
+        <Notice tone="note" title={`Beyond recall: ${textOf(beyondRecall)}`}>
+          The network may have them already, so they can still complete.
+        </Notice>
+      )}
+      {isOpen && held !== undefined && (
+        <Dialog title={`Cancel the held transactions of ${name}?`} onClose={() => setOpen(false)}>
+          <p>
+            This cancels {textOf(held)}, and cannot be undone.{' '}
+            {held.unproven ? UNPROVEN : 'Their references can then be used again.'} The account stays frozen.
+          </p>
+          <Form
+            submit="Cancel them"
+            dismiss="Keep them"
+            kind="danger"
+            onSubmit={cancel}
+            onCancel={() => setOpen(false)}
+          >
+            <Input label="Reason (optional)" name="reason" />
+          </Form>
+        </Dialog>
+      )}
+    </>
   );
 }
 
@@ -135,8 +196,8 @@ function Freeze({ account: { name, address, frozen }, reload }: Props): VNode {
         <Dialog title={`${verb} ${name}?`} onClose={() => setOpen(false)}>
           <p>
             {frozen
-              ? 'Users can pay from this account again.'
-              : 'Nobody can pay from this account until an administrator unfreezes it. Payments that are already signed may still complete.'}
+              ? `Users can pay from this account again.${frozen.held?.count ? ` This also sends the held ${textOf(frozen.held)}.` : ''}`
+              : 'Nobody can pay from this account until an administrator unfreezes it. Signed payments that were not sent yet are held. Those that the network has may still complete.'}
           </p>
           <Form
             submit={`${verb} account`}

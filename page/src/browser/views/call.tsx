@@ -136,6 +136,7 @@ function statusFor(found: Found): readonly [Tone, string, string] {
   const receipt = 'receipt' in found ? found.receipt?.status : undefined;
   if (['accepted', 'signed', 'sent'].includes(status))
     return ['note', 'In progress', 'The network has not confirmed the call yet. This view updates by itself.'];
+  if ('cancelled' in found) return ['plain', 'Cancelled', 'The call was cancelled before it was sent.'];
   if (status === 'reverted' || status === 'not_moved') return ['bad', 'Not executed', 'The contract refused the call.'];
   if (found.state === 'mined' && receipt === 'success')
     return ['good', 'Executed', 'The network has confirmed the call.'];

@@ -33,6 +33,7 @@ const STATUSES: Readonly<Record<string, Status>> = {
   reverted: ['bad', 'Not paid', 'The network refused the payment. Its reference can be used again.'],
   not_moved: ['bad', 'Not paid', 'The token moved nothing. The reference can be used again.'],
   replaced: ['plain', 'Replaced', 'Another transaction took its place. To try again, use the same reference.'],
+  cancelled: ['plain', 'Cancelled', 'It was cancelled before it was sent. Its reference can be used again.'],
   failed: ['warn', 'Abandoned', `The gateway stopped sending it, but the network may still have it. ${KEEP_REFERENCE}`],
   unconfirmed: [
     'warn',
@@ -42,7 +43,8 @@ const STATUSES: Readonly<Record<string, Status>> = {
 };
 
 type Found = Schemas['Transaction'] | Schemas['PaymentState'];
-const statusFor = (payment: Found): Status => STATUSES[statusOf(payment)] ?? UNKNOWN;
+const statusFor = (payment: Found): Status =>
+  STATUSES['cancelled' in payment ? 'cancelled' : statusOf(payment)] ?? UNKNOWN;
 
 /** A statement links to every transaction that moved funds, also to one that is no payment. */
 const isCall = ({ call, token, amount }: Schemas['Transaction']): boolean =>

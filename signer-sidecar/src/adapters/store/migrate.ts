@@ -48,6 +48,7 @@ import { sql as privateTerms } from './migrations/0048-private-terms.ts';
 import { sql as comparedNonces } from './migrations/0049-compared-nonces.ts';
 import { sql as callOutcomes } from './migrations/0050-call-outcomes.ts';
 import { sql as stops } from './migrations/0051-stops.ts';
+import { sql as heldTransactions } from './migrations/0052-held-transactions.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -112,6 +113,7 @@ const migrations: Migration[] = [
   { version: 49, name: 'compared-nonces', sql: comparedNonces },
   { version: 50, name: 'call-outcomes', sql: callOutcomes },
   { version: 51, name: 'stops', sql: stops },
+  { version: 52, name: 'held-transactions', sql: heldTransactions },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -23,3 +23,10 @@ export const SERVER = 'extract(epoch FROM pg_postmaster_start_time())::text';
 
 /** SQL: a gateway has yet to restore what this server may have lost. See features/nonces/failover.ts. */
 export const IS_UNCHECKED: string = `EXISTS (SELECT 1 FROM gateways WHERE server <> ${SERVER})`;
+
+/** SQL: a text that changes with each restart, failover and restore, any of which can undo a commit. */
+export const STORAGE: string = `concat_ws('/', ${SERVER},
+  (SELECT oid FROM pg_database WHERE datname = current_database()), pg_relation_filenode('nonces'))`;
+
+/** SQL: no commit can have been lost since `column` was set to `STORAGE`. */
+export const isSameStorage = (column: string): string => `${column} IS NOT DISTINCT FROM ${STORAGE}`;

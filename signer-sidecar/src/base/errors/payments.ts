@@ -33,6 +33,13 @@ export const accountFrozen = (account: string, since: string): RpcError =>
     { since },
   );
 
+export const accountNotFrozen = (account: string): RpcError =>
+  conflict(
+    'account_not_frozen',
+    `account ${account} is not frozen; nothing was cancelled`,
+    'Freeze the account first, so that it signs and sends nothing more.',
+  );
+
 export const notReplaceable = (why: string, action: string): RpcError =>
   conflict('not_replaceable', `the transaction was not replaced: ${why}`, action);
 

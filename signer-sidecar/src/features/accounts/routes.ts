@@ -1,4 +1,7 @@
+import { tally } from '@quorum-operator/common/contracts/tally.ts';
 import { z } from 'zod';
+import type { Store } from '../../adapters/store/store.ts';
+import type { Caller } from '../../base/caller.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
 import type { Accounts } from './accounts.ts';
@@ -11,6 +14,12 @@ export const accountSchema = z.strictObject({
   frozen: freeze
     .extend({
       later: z.array(freeze).optional().meta({ description: 'Further freezes since the first one, newest first.' }),
+      held: tally.optional().meta({
+        description: 'Signed transactions that no gateway has sent. For administrators and readers of all payments.',
+      }),
+      beyondRecall: tally
+        .optional()
+        .meta({ description: 'Unmined transactions that a node may have. Set with `held`.' }),
       missingTransactions: z
         .int()
         .optional()
@@ -29,10 +38,13 @@ export const accountParams = z.object({ account: z.string().meta({ description: 
 interface AccountContext {
   readonly accounts: Accounts;
   readonly chainConfig: { chainId: number };
-  readonly freezes: { list(): Promise<ReadonlyMap<string, object> | undefined> };
+  readonly store: Store;
 }
 
-export function accountRoutes(context: AccountContext): RestRoute[] {
+export function accountRoutes(
+  context: AccountContext,
+  freezesFor: (caller: Caller) => Promise<ReadonlyMap<string, object>>,
+): RestRoute[] {
   return [
     route({
       method: 'GET',
@@ -40,9 +52,9 @@ export function accountRoutes(context: AccountContext): RestRoute[] {
       scope: 'rpc://eth_accounts',
       summary: "Lists the signer's accounts.",
       responses: { 200: { description: 'The chain ID and the accounts.', body: accountsResponse } },
-      async handle() {
-        const { accounts: known, chainConfig } = context;
-        const freezes = await context.freezes.list();
+      async handle({ caller }) {
+        const { accounts: known, chainConfig, store } = context;
+        const freezes = store.ready() ? await freezesFor(caller).catch(() => undefined) : undefined;
         const accounts = known.list().map(({ name, address }) => ({ name, address, frozen: freezes?.get(address) }));
         return { status: 200, body: { chainId: chainConfig.chainId, accounts } };
       },

@@ -30,11 +30,16 @@ const alice = user('alice');
 let store: Store;
 let directory: string;
 let sent: string[];
+const RESULTS: Record<string, object> = {
+  eth_getBlockByNumber: { gasLimit: '0x3938700', timestamp: '0xffffffff' },
+  txpool_status: { pending: '0x0' },
+  txpool_inspect: { pending: {}, queued: {} },
+};
 const chain: ChainClient = {
-  call: async (method) => (method === 'eth_getBlockByNumber' ? { gasLimit: '0x3938700' } : '0x0'),
+  call: async (method) => RESULTS[method] ?? '0x0',
   batch: async (calls) =>
     calls.map(({ method, params }) => {
-      if (method !== 'eth_sendRawTransaction') return { result: '0x0' };
+      if (method !== 'eth_sendRawTransaction') return { result: RESULTS[method] ?? '0x0' };
       sent.push((params as string[])[0]!);
       return { result: null };
     }),

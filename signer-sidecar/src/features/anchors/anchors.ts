@@ -94,7 +94,7 @@ export class Anchorer {
       },
     });
     // If the node does not accept it now, the repair loop resends it like any other transaction.
-    await sender.send(account.address, stored);
+    await sender.send(account.address, stored, true);
     return stored;
   }
 }

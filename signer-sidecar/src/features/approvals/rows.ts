@@ -326,6 +326,22 @@ export async function closeApproval(
   );
 }
 
+/** Withdraws the approval requests that the transactions were signed for. */
+export async function withdrawApprovalsOf(
+  queries: Queries,
+  transactionIds: readonly string[],
+  by: AuditActor,
+  reason: string,
+): Promise<void> {
+  const open = await queries.query<{ id: string }>(
+    `SELECT id FROM approval_requests WHERE closed IS NULL AND id = ANY (ARRAY(
+       SELECT approval_id FROM payments WHERE transaction_id = ANY ($1::uuid[])
+       UNION SELECT approval_id FROM approved_calls WHERE transaction_id = ANY ($1::uuid[])))`,
+    [transactionIds],
+  );
+  for (const { id } of open) await closeApproval(queries, id, 'withdrawn', by, reason);
+}
+
 /** For a restored database, which does not know whether a request was signed or closed after the backup. */
 export async function expireApprovals(queries: Queries): Promise<void> {
   await queries.query(`UPDATE approval_requests a SET expires_at = now() WHERE ${IS_PENDING}`);

@@ -5,7 +5,8 @@ import { type RestRequest, type RestRoute, route } from '../../base/rest-route.t
 import { address } from '../../base/rest-shared.ts';
 import { namedAccount } from '../accounts/accounts.ts';
 import { accountSchema } from '../accounts/routes.ts';
-import { withLaterFreezes } from '../freezes/rows.ts';
+import { freezeViews } from '../freezes/views.ts';
+import { readsAllPayments } from '../payments/access.ts';
 import { briefly } from '../payments/receipt.ts';
 import { type BalanceContext, balanceSchema, balancesOf, policyTokens } from './balances.ts';
 
@@ -59,7 +60,7 @@ async function listBalances(
   const selected = wanted === undefined ? all : context.accounts.lineage(namedAccount(all, wanted));
   const everyToken = [undefined, ...policyTokens(context)];
   const tokens = token === undefined ? everyToken : [token === 'native' ? undefined : token.toLowerCase()];
-  const freezes = await withLaterFreezes(context.store);
+  const freezes = await freezeViews(context.store, readsAllPayments(caller));
   const accounts = selected.map(async (account) => ({
     name: account.name,
     address: account.address,

@@ -1,11 +1,13 @@
 /** The quorum's rules for the requests that give or take power. One administrator alone may stop something. */
 import { formatAmount, withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { tallyText } from '@quorum-operator/common/formats/tally.ts';
 import { contentKey, type Line } from '../../base/change-lines.ts';
 import { databaseNotAccepted } from '../../base/errors.ts';
 import type { QuorumAction } from '../../base/quorum-check.ts';
 import { quoted } from '../../base/quoted.ts';
 import { namedAccount } from '../accounts/accounts.ts';
 import { readFreezes, readLaterFreezes } from '../freezes/rows.ts';
+import { withUnmined } from '../freezes/views.ts';
 import { transactionById } from '../payments/history-rows.ts';
 import { storedOutcomes } from '../payments/outcome-rows.ts';
 import { namedText, reasonText, timeText } from '../users/people.ts';
@@ -53,8 +55,10 @@ const unfreeze: Rule<{ reason?: string }> = async (transaction, { params, body }
         const text = `The database lacks ${freeze.missingTransactions} of the account's transactions. Their references can be paid again.`;
         warnings.push({ group: 'may_pay_twice', text });
       }
+      const { held } = await withUnmined(queries, account.address, freeze);
       return sentence(`Unfreeze account ${keys.join(', ')}.`, contentKey('unfreeze', freeze.since), warnings, [
         body.reason !== undefined && `The requester's reason: ${JSON.stringify(body.reason)}.`,
+        held.count > 0 && `This sends the held ${tallyText(held)}, unless they are cancelled first.`,
         `It was frozen by ${await namedText(transaction, freeze.by)} ${timeText(freeze.since)}.${reasonText(freeze.reason)}`,
       ]);
     },

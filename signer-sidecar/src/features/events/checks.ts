@@ -144,7 +144,7 @@ const TYPES = {
   not_moved: 'payment.not_paid',
   reverted: 'payment.not_paid',
   replaced: 'payment.not_paid',
-} as const satisfies Record<NonNullable<SignerEvent['data']['outcome']>, NewEvent['type']>;
+} as const satisfies Record<Exclude<SignerEvent['data']['outcome'], 'cancelled' | undefined>, NewEvent['type']>;
 
 /** A replaced payment counts as not paid only once it was compared with the transaction that took its nonce. */
 function outcomeEvent(view: TransactionView, found: TransferOutcome | undefined, check: Check): NewEvent | undefined {

@@ -8,6 +8,7 @@ import { type AuditedStore, auditedChange, checkedChange, type RecordEntry } fro
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import type { Freezes } from './freezes.ts';
 import { deleteFreeze, type Freeze, insertFreeze, insertLaterFreeze, readFreezes, withLaterFreezes } from './rows.ts';
+import { type FreezeView, withUnmined } from './views.ts';
 
 export interface FreezeContext extends AuditedStore {
   readonly accounts: Accounts;
@@ -16,7 +17,7 @@ export interface FreezeContext extends AuditedStore {
 }
 
 /**
- * Returns when no gateway signs for a user any more. Needs neither the HSM nor a node, and is safe to repeat.
+ * Returns when no gateway signs or sends for a user any more. Needs neither the HSM nor a node, and is safe to repeat.
  * Another user or another reason makes a new freeze, which is recorded although the account is already frozen.
  * @throws RpcError
  */
@@ -25,7 +26,7 @@ export async function freezeAccount(
   account: Account,
   caller: Caller,
   reason: string | undefined,
-): Promise<Freeze> {
+): Promise<FreezeView> {
   try {
     const { address } = account;
     const entry = freezeEntry('freeze', account, caller, reason);
@@ -47,7 +48,7 @@ export async function freezeAccount(
         async (...write) => (await freezeFirst(...write)) ?? freezeAgain(...write),
       ));
     await context.freezes.settle(account);
-    return freeze;
+    return await withUnmined(context.store, address, freeze);
   } catch (error) {
     throw databaseError(error);
   }

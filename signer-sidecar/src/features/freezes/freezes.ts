@@ -7,7 +7,7 @@ import type { Queries, Store } from '../../adapters/store/store.ts';
 import { accountFrozen, throwDatabaseError } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
 import { type StopRecovery, UnrestoredServerError } from '../stops/recovery.ts';
-import { awaitAccountLock, type Freeze, readFreezesOnServer, withLaterFreezes } from './rows.ts';
+import { awaitAccountLock, type Freeze, readFreezesOnServer } from './rows.ts';
 
 const LEASE_MS = 250;
 
@@ -37,14 +37,7 @@ export class Freezes {
   async check(account: Account, queries?: Queries): Promise<void> {
     const { name, address } = account;
     this.#assertMaySign?.(account);
-    if (this.#hasLease(address)) return;
-    // A caller in a transaction must not wait for a read that needs another connection of the same pool.
-    if (queries === undefined && this.#sharedRead !== undefined) {
-      await this.#sharedRead;
-      if (this.#hasLease(address)) return;
-    }
-    const frozen = await (queries === undefined ? this.#readShared() : this.#read(queries));
-    const freeze = frozen.get(address);
+    const freeze = await this.#find(address, queries);
     if (freeze !== undefined) throw accountFrozen(name, freeze.since);
   }
 
@@ -64,9 +57,29 @@ export class Freezes {
     }
   }
 
-  /** Returns the freezes by address, or undefined if the database is unavailable. */
-  async list(): Promise<Map<string, Freeze> | undefined> {
-    return this.#store.ready() ? withLaterFreezes(this.#store).catch(() => undefined) : undefined;
+  /**
+   * Whether users' transactions must not be sent now: the account is frozen, or the database cannot confirm that it is not.
+   * @param readAt when the caller began to read that the account is not frozen, in milliseconds of performance.now()
+   */
+  async stopsSending(address: string, readAt = Number.NEGATIVE_INFINITY): Promise<boolean> {
+    if (performance.now() - readAt < LEASE_MS) return false;
+    return this.#find(address).then(Boolean, () => true);
+  }
+
+  /** Whether the latest read found the account frozen. */
+  wasFrozen(address: string): boolean {
+    return this.#latest.frozen.has(address);
+  }
+
+  async #find(address: string, queries?: Queries): Promise<Freeze | undefined> {
+    if (this.#hasLease(address)) return undefined;
+    // A caller in a transaction must not wait for a read that needs another connection of the same pool.
+    if (queries === undefined && this.#sharedRead !== undefined) {
+      await this.#sharedRead;
+      if (this.#hasLease(address)) return undefined;
+    }
+    const frozen = await (queries === undefined ? this.#readShared() : this.#read(queries));
+    return frozen.get(address);
   }
 
   #hasLease(address: string): boolean {

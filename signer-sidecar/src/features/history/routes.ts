@@ -97,6 +97,9 @@ const transactionResponse = z
       .array(z.string())
       .optional()
       .meta({ description: 'Hashes of the same call at other gas prices. Each also finds this transaction.' }),
+    cancelled: z.literal(true).optional().meta({
+      description: 'Set for a failed transaction that was cancelled before any node saw it. It paid nothing.',
+    }),
     cancellation: z
       .string()
       .optional()

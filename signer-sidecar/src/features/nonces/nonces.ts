@@ -16,10 +16,12 @@ import type { SignedTransaction } from '../accounts/sign.ts';
 import type { AuditLog } from '../audit/log.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import { insertTransactions, type NewTransaction, type StoredTransaction } from '../transactions/rows.ts';
+import type { SendWindows } from '../transactions/send-window.ts';
 import { claimKeys, releaseKeys } from './claim-keys.ts';
 import type { NonceComparison, NonceState } from './comparison.ts';
 import type { FailoverRecovery } from './failover.ts';
 import { lockNonceOnServer, readNonceRow } from './failover-rows.ts';
+import { advanceNonce } from './held-rows.ts';
 import { LockedAccount } from './locked.ts';
 import {
   type Decision,
@@ -31,7 +33,7 @@ import {
   repeated,
   signInOrder,
 } from './nonce-batch.ts';
-import { readNextNonce, setNextNonce } from './rows.ts';
+import { readNextNonce } from './rows.ts';
 
 const MAX_BATCH = 64;
 const COMMIT_LOOKUP_MS = 8_000;
@@ -61,10 +63,14 @@ export class NonceAllocator {
   readonly #log: Logger;
   readonly #comparison: NonceComparison;
   readonly #recovery: FailoverRecovery | undefined;
+  readonly #windows: SendWindows | undefined;
   readonly #hangLimit = new HangLimit();
   readonly #queues = new Map<string, Queue>();
 
-  /** @param recovery absent for the embedded database, which has no failover */
+  /**
+   * @param recovery absent for the embedded database, which has no failover
+   * @param windows without them, no backlog is held
+   */
   constructor(
     store: Store,
     chain: ChainClient,
@@ -72,7 +78,9 @@ export class NonceAllocator {
     log: Logger,
     comparison: NonceComparison,
     recovery?: FailoverRecovery,
+    windows?: SendWindows,
   ) {
+    this.#windows = windows;
     this.#recovery = recovery;
     this.#comparison = comparison;
     this.#store = store;
@@ -116,7 +124,7 @@ export class NonceAllocator {
     const floor = await this.#floor(address, this.#queue(address));
     const row = await readNonceRow(this.#store, address);
     if (row === undefined || this.#comparison.isDue(address, { ...row, floor }))
-      await this.#locked(address, async () => ({}));
+      await this.locked(address, async () => ({}));
   }
 
   /** Freezes the account if an unexplained transaction took `nonce`. Call it before the nonce's own transaction is closed. */
@@ -162,7 +170,7 @@ export class NonceAllocator {
     let decisions: Map<QueuedRequest, Decision>;
     try {
       for (const key of this.#comparison.otherKeys(address)) await this.#queue(key).compared();
-      const { rows, server, ...rest } = await this.#locked(address, async (queries, lock) => {
+      const { rows, server, ...rest } = await this.locked(address, async (queries, lock) => {
         decided = await this.#decide(queries, address, batch, lock);
         return decided;
       });
@@ -183,7 +191,7 @@ export class NonceAllocator {
   }
 
   /** Like `#onCheckedServer`, once the account has been compared with the chain. The comparison may have frozen it. */
-  async #locked<T extends object>(
+  async locked<T extends object>(
     address: string,
     work: (queries: Transaction, lock: NonceState) => Promise<T>,
   ): Promise<T> {
@@ -232,6 +240,8 @@ export class NonceAllocator {
     await account.findNewReferences(fresh.flatMap(({ request }) => request.reference ?? []));
     await account.findIdentical(fresh.flatMap(({ request }) => request.unnamed ?? []));
     const prepared = await prepareInOrder(fresh, first, decisions, account);
+    // The node is asked while the batch is signed.
+    const window = this.#windows?.limitFor(address, first + prepared.length - 1);
     const entries = prepared.map(({ transaction }) => transaction.entry);
     await this.#audit.commit(entries, address, queries.apart);
     const signed = await signInOrder(prepared, decisions, this.#hangLimit);
@@ -242,10 +252,17 @@ export class NonceAllocator {
     }));
     await insertTransactions(queries, rows);
     await account.save(new Map(signed.map(({ waiting, nonce }) => [waiting.id, nonce])));
-    if (signed.length > 0) await setNextNonce(queries, address, first + signed.length);
+    // A client that chose its nonce may ask a node for the next one, so the window does not hold it back.
+    const chosen = signed.findLast(({ waiting }) => waiting.request.nonce !== undefined)?.nonce ?? -1;
+    const limit = Math.max((await window) ?? first + rows.length, chosen + 1);
+    const decidedAt = performance.now();
+    const heldFrom = rows.length === 0 ? first : await advanceNonce(queries, rows, limit);
     for (const { waiting, nonce, transaction } of signed) {
       const { privateSend } = waiting.request;
-      decisions.set(waiting, { stored: { id: waiting.id, nonce, ...transaction, privateSend, fresh: true } });
+      const releasedAt = nonce < heldFrom ? decidedAt : undefined;
+      decisions.set(waiting, {
+        stored: { id: waiting.id, nonce, ...transaction, privateSend, fresh: true, releasedAt },
+      });
     }
     for (const [waiting, id] of repeats) decisions.set(waiting, await repeated(queries, id, decisions, batch));
     return { ...lock, decisions, rows };

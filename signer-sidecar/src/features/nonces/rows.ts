@@ -23,8 +23,10 @@ export async function readNextNonce(queries: Queries, address: string): Promise<
   return row && Number(row.next);
 }
 
-export async function setNextNonce(queries: Queries, address: string, next: number): Promise<void> {
-  await queries.query('UPDATE nonces SET next = $2, compared = $2 WHERE address = $1', [address, next], 'nonces-set');
+/** Makes the nonces from `free` on available again. */
+export async function lowerNextNonce(queries: Queries, address: string, free: number): Promise<void> {
+  const sql = 'UPDATE nonces SET next = $2, compared = least(compared, $2) WHERE address = $1 AND next > $2';
+  await queries.query(sql, [address, free]);
 }
 
 export async function setCompared(queries: Queries, address: string, compared: number): Promise<void> {
@@ -95,11 +97,9 @@ export async function releaseNonce(
   isAlone = false,
 ): Promise<boolean> {
   return store.transaction(async (queries) => {
-    const next = await lockNonce(queries, account.address, floor);
+    await lockNonce(queries, account.address, floor);
     if (!(await endTransaction(queries, refused.id, 'failed', reason, isAlone))) return false;
-    const free = await nonceAfterUsed(queries, account.address, floor, isAlone);
-    const sql = 'UPDATE nonces SET next = $2, compared = least(compared, $2) WHERE address = $1';
-    if (free < next) await queries.query(sql, [account.address, free]);
+    await lowerNextNonce(queries, account.address, await nonceAfterUsed(queries, account.address, floor, isAlone));
     return true;
   });
 }

@@ -99,6 +99,7 @@ async function resultOf(
     if (holds) await storeOutcome(context.store, id, { outcome });
     return failed(outcome, outcome === 'reverted' ? 'was reverted' : 'was mined, but moved no funds');
   }
+  if (!holds && view.cancelled) return failed('cancelled', 'was cancelled');
   if (!holds && (state === 'failed' || (state === 'replaced' && !view.inDoubt)))
     return failed(state, `${state === 'failed' ? 'was abandoned' : 'was replaced'}: ${view.reason}`);
   const matches = await compare(context, row, view);

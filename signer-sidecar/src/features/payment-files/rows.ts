@@ -24,7 +24,7 @@ export interface Attempt {
   readonly id: string;
   /** Whether the payment has paid, or may still pay. */
   readonly holds: boolean;
-  /** Microseconds since 1970. */
+  /** When it was signed, or cancelled while held, in microseconds since 1970. No run that began earlier signs it again. */
   readonly at: number;
 }
 
@@ -37,7 +37,8 @@ export async function attemptsOf(
   const found = await withoutJit<Attempt & { given: string }>(
     queries,
     `SELECT given, t.* FROM ${WANTED}, ${matching('payments')} AS p, LATERAL (
-       SELECT t.id, ${holdsReference('$2', 'NULL')} AS holds, round(date_part('epoch', t.created_at) * 1e6) AS at
+       SELECT t.id, ${holdsReference('$2', 'NULL')} AS holds,
+         round(date_part('epoch', coalesce(t.cancelled_at, t.created_at)) * 1e6) AS at
        FROM (SELECT * FROM transactions WHERE id = p.transaction_id OFFSET 0) AS t WHERE ${inLineage('t.address', '$2')}) AS t
      ORDER BY holds, ${IS_UNPAID} DESC, at`,
     [JSON.stringify(referencesOf(rows)), address],

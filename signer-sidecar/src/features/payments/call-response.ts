@@ -65,7 +65,8 @@ export async function awaitCall(
     return { ...terms, hash, state: 'sent' };
   }
   if (outcome.kind === 'ended') {
-    const { state, reason = '', cancellation } = outcome.transaction;
+    const { state, reason = '', cancellation, cancelled } = outcome.transaction;
+    if (cancelled) throw transactionCancelled(id);
     if (state === 'failed') throw givenUp(id, hash, reason);
     if (cancellation !== undefined) throw transactionCancelled(id);
     throw transactionRejected(

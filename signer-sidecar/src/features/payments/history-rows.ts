@@ -41,6 +41,8 @@ export interface TransactionView extends Payment {
   earlierHashes?: string[];
   /** Hash of the transaction that was sent to cancel this one. */
   cancellation?: string;
+  /** Set for a `failed` transaction that was cancelled before any node saw it. */
+  cancelled?: true;
   /** Hash of the different transaction that took the nonce. */
   replacedBy?: string;
   /** Set for a `replaced` payment that the other transaction may have made. */
@@ -95,13 +97,14 @@ export interface Page extends Filters {
 const COLUMNS = `id, hash, address, nonce, ${STATE} AS status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
   block_number, coalesce(private_status, receipt_status) AS receipt_status, gas_used, private_args, error, policy_version,
   token, recipient, amount::text, reference, ${ofApproval('approval_id')} AS approval_id, ${ofApproval('approvers')} AS approvers,
-  operation, unit, earlier_hashes, cancellation,
+  operation, unit, earlier_hashes, cancellation, cancelled_at IS NOT NULL AND NOT followed AS cancelled,
   nullif(replaced_by, '') AS replaced_by, status = 'mined' AND replaced_by IS NOT NULL AS in_doubt`;
 
 /** Signed transfers with the columns of `transactions`, except those whose bytes the gateway has also sent. */
 const SIGNED_TRANSFERS = `(SELECT *, 'request' AS purpose, NULL::timestamptz AS accepted_at, NULL::timestamptz AS sent_at,
     NULL::smallint AS private_status, 'another transaction with its nonce was mined' AS error,
-    NULL::text[] AS earlier_hashes, NULL::text AS cancellation, NULL::text AS replaced_by
+    NULL::text[] AS earlier_hashes, NULL::text AS cancellation, NULL::text AS replaced_by,
+    NULL::timestamptz AS cancelled_at, false AS followed
   FROM signed_transfers s
   WHERE NOT EXISTS (SELECT 1 FROM transactions same WHERE same.hash = s.hash AND same.status <> 'failed'))`;
 
@@ -203,6 +206,7 @@ function viewOf(row: Record<string, unknown>): TransactionView {
   }
   if (row.error !== null && (state === 'failed' || state === 'replaced')) view.reason = String(row.error);
   if (row.cancellation !== null) view.cancellation = keccak256(String(row.cancellation));
+  if (row.cancelled && state === 'failed') view.cancelled = true;
   if (row.in_doubt) view.inDoubt = true;
   if (row.signed_only) view.signedOnly = true;
   return view;

@@ -232,8 +232,9 @@ async function awaitOutcome(
       const { receipt } = outcome;
       return { receipt, ...(await outcomeOfReceipt(context, { ...payment, hash: receipt.hash }, receipt)) };
     }
-    const { id, hash, state, reason = '', inDoubt, cancellation } = outcome.transaction;
+    const { id, hash, state, reason = '', inDoubt, cancellation, cancelled } = outcome.transaction;
     if (inDoubt) return { outcome: 'unconfirmed', receipt: undefined, inDoubt };
+    if (cancelled) throw transactionCancelled(id);
     if (state === 'failed') throw givenUp(id, hash, reason);
     if (cancellation !== undefined) throw transactionCancelled(id);
     throw transactionRejected(

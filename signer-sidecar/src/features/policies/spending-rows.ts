@@ -46,10 +46,38 @@ export async function addSpending(queries: Queries, address: string, charges: re
   );
 }
 
-/** Deletes the totals of days that have ended in every time zone. The total of one private payment is its amount. */
-export async function pruneSpending(queries: Queries): Promise<void> {
+/** Keeps the charges of held transactions, which a cancellation refunds. */
+export async function insertHeldCharges(
+  queries: Queries,
+  held: readonly { id: string; charges?: readonly Charge[] | undefined }[],
+): Promise<void> {
+  const rows = held.flatMap(({ id, charges = [] }) =>
+    charges.map((each) => [id, ...columnsOf(each), String(each.amount)]),
+  );
+  if (rows.length === 0) return;
   await queries.query(
-    "DELETE FROM policy_spending WHERE day < to_char(now() AT TIME ZONE 'UTC' - interval '1 day', 'YYYY-MM-DD')",
+    `INSERT INTO held_charges SELECT (charge ->> 0)::uuid, charge ->> 1, charge ->> 2, charge ->> 3, (charge ->> 4)::numeric
+     FROM json_array_elements($1::json) AS charge`,
+    [JSON.stringify(rows)],
+    'held-charges-insert',
+  );
+}
+
+export async function refundHeldCharges(queries: Queries, address: string, ids: readonly string[]): Promise<void> {
+  await queries.query(
+    `WITH refunds AS (DELETE FROM held_charges WHERE transaction_id = ANY ($2::uuid[]) RETURNING *)
+     UPDATE policy_spending s SET spent = greatest(spent - amount, 0)
+     FROM (SELECT policy, day, user_key, sum(amount) AS amount FROM refunds GROUP BY 1, 2, 3) AS r
+     WHERE address = $1 AND (s.policy, s.day, s.user_key) = (r.policy, r.day, r.user_key)`,
+    [address, ids],
+  );
+}
+
+/** Deletes the totals and held charges of days that have ended in every time zone. The total of one private payment is its amount. */
+export async function pruneSpending(queries: Queries): Promise<void> {
+  const isOver = "day < to_char(now() AT TIME ZONE 'UTC' - interval '1 day', 'YYYY-MM-DD')";
+  await queries.query(
+    `WITH held AS (DELETE FROM held_charges WHERE ${isOver}) DELETE FROM policy_spending WHERE ${isOver}`,
   );
 }
 

@@ -5,6 +5,7 @@ import type { HsmClient } from '../../adapters/hsm/types.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import type { AuditLog } from '../audit/log.ts';
+import type { Freezes } from '../freezes/freezes.ts';
 import type { ChainFactsCache } from '../gas/chain-facts.ts';
 import type { NonceAllocator } from '../nonces/nonces.ts';
 import type { Sender } from '../transactions/sender.ts';
@@ -42,6 +43,7 @@ export interface RepairContext extends FillerTools {
   readonly chain: ChainClient;
   readonly privates: PrivateSender | undefined;
   readonly sender: Sender;
+  readonly freezes: Freezes;
   readonly allocator: NonceAllocator;
   readonly log: Logger;
 }

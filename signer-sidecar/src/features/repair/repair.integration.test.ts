@@ -1,6 +1,7 @@
 import { until } from '@quorum-operator/common/test/until.ts';
+import { toBeHex } from 'ethers';
 import { pino } from 'pino';
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { MemoryHsm, noCheckpoints } from '../../../test/accounts/memory-hsm-fixture.ts';
 import { CHAIN_ID, TestChain } from '../../../test/gateway/gateway-fixture.ts';
 import { launchSigner } from '../../../test/signing/signer-fixture.ts';
@@ -12,6 +13,15 @@ import type { Identity } from '../../base/identity.ts';
 import { Scopes } from '../../base/scopes.ts';
 import type { Signer, SignerParts } from '../../server/signer/signer.ts';
 import { signTransaction } from '../accounts/sign.ts';
+import { tallyOf, unminedGroups } from '../freezes/tally.ts';
+import { advanceNonce } from '../nonces/held-rows.ts';
+import { lockNonce } from '../nonces/rows.ts';
+import { cancelHeld } from '../replacements/cancel-held.ts';
+import { replaceTransaction } from '../replacements/replace.ts';
+import { rowAtNonce } from '../replacements/rows.ts';
+import type { NewTransaction } from '../transactions/rows.ts';
+import type { SendWindow } from '../transactions/send-window.ts';
+import { releaseWindow } from './release.ts';
 import { defaultRepair, type RepairReport } from './repair.ts';
 
 const log = pino({ level: 'silent' });
@@ -23,6 +33,8 @@ class FaultyChain implements ChainClient {
   /** Returns a response in place of the node's, or undefined to let the transaction through. */
   fault: (raw: string) => UpstreamResponse | undefined = () => undefined;
   sent: string[] = [];
+  /** Reports the head block as full, which narrows the send window to 64. */
+  isBusy = false;
   /** Size of the largest batch of raw transactions, in characters. */
   largest = 0;
 
@@ -30,8 +42,10 @@ class FaultyChain implements ChainClient {
     this.#upstream = upstream;
   }
 
-  call(method: string, params: unknown[]): Promise<unknown> {
-    return this.#upstream.call(method, params);
+  async call(method: string, params: unknown[]): Promise<unknown> {
+    const result = await this.#upstream.call(method, params);
+    if (!this.isBusy || method !== 'eth_getBlockByNumber') return result;
+    return { ...(result as object), gasUsed: (result as { gasLimit: string }).gasLimit };
   }
 
   async batch(calls: { method: string; params: unknown[] }[]): Promise<UpstreamResponse[]> {
@@ -81,11 +95,12 @@ afterAll(async () => {
 });
 
 /** Totals of the signer's reports. `gap` is from the last pass. */
-const reported = { dropped: 0, foreign: 0, gap: 0 };
+const reported = { dropped: 0, foreign: 0, gap: 0, passes: 0 };
 const callbacks = {
   onReport: (_: unknown, report: RepairReport) => {
     reported.dropped += report.dropped;
     reported.gap = report.nonceGap;
+    reported.passes += 1;
   },
   onForeign: (_: string, count: number) => {
     reported.foreign += count;
@@ -271,6 +286,8 @@ test('fills a nonce that was lost from the database, so that later transactions 
   chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
   const lost = await send();
   const behind = await send();
+  const [queued] = await store.query<{ raw: string }>('SELECT raw FROM transactions WHERE hash = $1', [behind]);
+  await evm.rpc('eth_sendRawTransaction', [queued!.raw]);
   await store.query("INSERT INTO freezes (address, issuer, subject) VALUES ($1, 'i', 'adele')", [hsm.account.address]);
   await store.query('DELETE FROM transactions WHERE hash = $1', [lost]);
   chain.fault = () => undefined;
@@ -280,6 +297,20 @@ test('fills a nonce that was lost from the database, so that later transactions 
     hsm.account.address,
   ]);
   expect(fillers).toHaveLength(1);
+});
+
+test('resends no transaction of a frozen account whose first send failed, until the account is unfrozen', async () => {
+  await mined(await send());
+  chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
+  const unseen = await send();
+  await store.query("INSERT INTO freezes (address, issuer, subject) VALUES ($1, 'i', 'adele')", [hsm.account.address]);
+  await signer.context.freezes.settle(signer.accounts.list()[0]!);
+  chain.fault = () => undefined;
+  const before = reported.passes;
+  await until(() => reported.passes > before + 5);
+  expect(await count('pending')).toBe(1);
+  await store.query('DELETE FROM freezes WHERE address = $1', [hsm.account.address]);
+  await mined(unseen);
 });
 
 test('resends transactions below a gap and reports the gap while the HSM cannot sign', async () => {
@@ -375,4 +406,114 @@ test('a backlog of mined transactions is settled without waiting for the next in
   signer = start({ chain: allMined, repair: { ...defaultRepair, intervalMs: 3_600_000 } });
   const mined = "SELECT count(*)::int AS count FROM transactions WHERE address = $1 AND status = 'mined'";
   await expect.poll(() => store.query(mined, [address]), { timeout: 50_000 }).toEqual([{ count: backlog }]);
+});
+
+describe('with 6 held transactions behind 64 at the node', () => {
+  const origin = { who: identity, method: 'test', verdict: { result: 'allowed' as const, rules: [] } };
+  const freeze = () =>
+    store.query("INSERT INTO freezes (address, issuer, subject) VALUES ($1, 'i', 'adele')", [hsm.account.address]);
+  const unfreeze = () => store.query('DELETE FROM freezes WHERE address = $1', [hsm.account.address]);
+  const failOver = () => store.query("UPDATE nonces SET held_on = 'the former primary'");
+  const cancel = async () => tallyOf((await cancelHeld(signer.context, signer.accounts.list()[0]!, { origin })) ?? []);
+  const held = async () => (await unminedGroups(store, hsm.account.address)).filter(({ isHeld }) => isHeld);
+  const sendAgain = (nonce: number) => send({ data: toBeHex(nonce) }, `${seed}/${nonce}`);
+  const passes = (target = reported.passes + 3) => until(() => reported.passes >= target);
+  let hashes: string[];
+
+  /** Does what another gateway did, after a release that the database has lost. */
+  async function sendBehindItsBack(nonce: number): Promise<void> {
+    const [row] = await store.query<{ raw: string }>('SELECT raw FROM transactions WHERE hash = $1', [hashes[nonce]]);
+    await evm.rpc('eth_sendRawTransaction', [row!.raw]);
+  }
+
+  async function mineUntil(nonce: number): Promise<void> {
+    await until(async () => (await evm.rpc('evm_mine').then(() => count('latest'))) >= nonce);
+  }
+
+  beforeEach(async () => {
+    await evm.rpc('evm_setIntervalMining', [0]);
+    chain.isBusy = true;
+    await Promise.all(Array.from({ length: 64 }, (_, at) => send({ data: toBeHex(1_000 + at) })));
+    hashes = [];
+    for (let nonce = 64; nonce < 70; nonce += 1) hashes[nonce] = await sendAgain(nonce);
+    expect([await count('pending'), tallyOf(await held()).count]).toEqual([64, 6]);
+    return () => evm.rpc('evm_setIntervalMining', [1]);
+  });
+
+  test('holds a transaction with an explicit nonce behind them, and gives it its nonce again after a cancellation', async () => {
+    const hash = await send({ nonce: toBeHex(70) });
+    expect(await evm.rpc('eth_getTransactionByHash', [hash])).toBeNull();
+    expect(await cancel()).toEqual({ count: 7, private: 0, totals: [] });
+    await send({ nonce: toBeHex(64) });
+    expect(await count('pending')).toBe(65);
+  });
+
+  test('holds a repriced transaction in place of the first', async () => {
+    const row = (await rowAtNonce(store, hsm.account.address, 64))!;
+    const request = { cancel: false, gasPrice: 10n ** 10n, isAdministrator: true };
+    await evm.rpc('anvil_setBalance', [hsm.account.address, toBeHex(10n ** 20n)]);
+    const context = { ...signer.context, fillGaps: async () => undefined };
+    const { hash, held } = await replaceTransaction(context, row, { identity, rules: [] }, request);
+    await passes();
+    expect([held, await count('pending')]).toEqual([true, 64]);
+    await mineUntil(70);
+    expect((await mined(hash)).nonce).toBe(toBeHex(64));
+  });
+
+  test('cancels none that the node has, and no longer trusts the records of the others', async () => {
+    await signer.stop();
+    await sendBehindItsBack(64);
+    expect(await cancel()).toMatchObject({ count: 5, unproven: true });
+    expect([await statusOf(hashes[64]!), await statusOf(hashes[65]!)]).toEqual(['signed', 'failed']);
+  });
+
+  test('counts one that the node has as beyond recall while the account is frozen', async () => {
+    await freeze();
+    await sendBehindItsBack(64);
+    await until(async () => tallyOf(await held()).count === 5);
+    expect(tallyOf(await held()).unproven).toBe(true);
+  });
+
+  test('keeps the keys of those cancelled after a failover until blocks decide, and signs none again that is mined after all', async () => {
+    await freeze();
+    await failOver();
+    chain.fault = () => ({ error: { code: -32603, message: 'the node did not answer this call' } });
+    expect(await cancel()).toMatchObject({ count: 6, unproven: true });
+    await unfreeze();
+    await expect(sendAgain(65)).rejects.toMatchObject({ data: { reason: 'outcome_unknown' } });
+    await sendBehindItsBack(64);
+    await mineUntil(65);
+    chain.fault = () => undefined;
+    await mineUntil(70);
+    await until(async () => (await statusOf(hashes[64]!)) === 'mined');
+    await passes();
+    expect(await sendAgain(64)).toBe(hashes[64]);
+    expect(await sendAgain(65)).not.toBe(hashes[65]);
+  });
+
+  test('releases none once another transaction with a held nonce has frozen the account', async () => {
+    const body = {
+      type: 0 as const,
+      chainId: CHAIN_ID,
+      gas: 21_000n,
+      to: receiver,
+      value: 0n,
+      data: '0x',
+      gasPrice: 0n,
+    };
+    await evm.rpc('eth_sendRawTransaction', [(await signTransaction(hsm, hsm.account, body, 64)).raw]);
+    const window = { pending: 65, limit: 200 } as SendWindow;
+    expect(await releaseWindow(signer.context, hsm.account.address, 64, window)).toBeUndefined();
+    expect(tallyOf(await held()).count).toBe(6);
+  });
+});
+
+test('holds the transaction whose signature a freeze overtakes', async () => {
+  const { address } = hsm.account;
+  const row = { address, nonce: 7, issuer: 'i' } as NewTransaction;
+  await signer.stop();
+  await lockNonce(store, address, 7);
+  expect(await advanceNonce(store, [row], 100)).toBe(8);
+  await store.query("INSERT INTO freezes (address, issuer, subject) VALUES ($1, 'i', 'adele')", [address]);
+  expect(await advanceNonce(store, [{ ...row, nonce: 8 }], 100)).toBe(8);
 });

@@ -134,7 +134,7 @@ export class Repair {
     const isCompared = await this.#attempt(account, 'comparing nonces with the chain', () =>
       this.#context.allocator.compareIfDue(account.address).then(() => true as const),
     );
-    const { next, open } = await openTransactions(this.#context.store, account.address, PASS_SIZE);
+    const { next, heldFrom, open } = await openTransactions(this.#context.store, account.address, PASS_SIZE);
     if (next === undefined) {
       return { open: 0, mined: 0, nonceGap: 0, oldestSeconds: 0, resent: 0, dropped: 0, filled: 0 };
     }
@@ -147,14 +147,18 @@ export class Repair {
     await this.#attempt(account, 'rechecking abandoned transactions', () => recheckAbandoned(pass));
     const ifCompared = async <T>(step: string, work: () => Promise<T>) =>
       isCompared && this.#attempt(account, step, work);
-    const sent = await ifCompared('resending transactions', () => resendWindow(pass, open));
+    const sent = await ifCompared('resending transactions', () => resendWindow(pass, open, heldFrom));
     const filled = await ifCompared('filling nonce gaps', () => closeGaps(pass, waiting.length, next));
+    // Transactions that a freeze holds are not stuck.
+    const isFrozen = open.length > 0 && (await pass.freezes.stopsSending(account.address));
+    const end = isFrozen ? (heldFrom ?? next) : next;
+    const expected = isFrozen ? waiting.filter(({ nonce }) => nonce < end) : waiting;
     return {
       open: open.length,
       mined: mined ?? 0,
-      nonceGap: Math.max(next - latest, 0),
-      oldestSeconds: waiting.reduce((oldest, { ageSeconds }) => Math.max(oldest, ageSeconds), 0),
-      pendingNonce: waiting[0]?.nonce,
+      nonceGap: Math.max(end - latest, 0),
+      oldestSeconds: expected.reduce((oldest, { ageSeconds }) => Math.max(oldest, ageSeconds), 0),
+      pendingNonce: expected[0]?.nonce,
       isStranded: waiting.length > 0 && this.#context.sender.windows.strandedNonce(account.address) === latest,
       resent: sent?.resent ?? 0,
       dropped: sent?.dropped ?? 0,

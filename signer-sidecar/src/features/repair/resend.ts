@@ -1,4 +1,4 @@
-/** Sends unmined transactions unchanged and in nonce order, as far as the send window allows. Abandons those that nodes refuse. */
+/** Sends unmined transactions unchanged and in nonce order, as far as the send window and a freeze allow. Abandons those that nodes refuse. */
 import { Transaction } from 'ethers';
 import { chainNonce, getTransaction } from '../../adapters/geth/chain.ts';
 import type { Outcome } from '../../adapters/geth/outcome.ts';
@@ -7,6 +7,7 @@ import { sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import { releaseNonce } from '../nonces/rows.ts';
 import { endTransaction, type OpenTransaction, openTransactions } from '../transactions/rows.ts';
 import { PASS_SIZE, type Pass } from './context.ts';
+import { releaseWindow } from './release.ts';
 import { markFollowed, markSent } from './rows.ts';
 
 const SEND_AT_ONCE = 64;
@@ -19,18 +20,26 @@ export interface Resent {
   dropped: number;
 }
 
-/** @param open the account's first open transactions */
-export async function resendWindow(pass: Pass, open: OpenTransaction[]): Promise<Resent> {
+/**
+ * @param open the account's first open transactions
+ * @param heldFrom its first held nonce
+ */
+export async function resendWindow(pass: Pass, open: OpenTransaction[], heldFrom: number | undefined): Promise<Resent> {
   const { store, sender, account, latest, log } = pass;
   const counts = { resent: 0, dropped: 0 };
   if (open.length === 0) return counts;
   const { address } = account;
   const next = open.find(({ nonce }) => nonce >= latest);
   if (next !== undefined) sender.windows.follow(address, asPooled(next));
-  const { pending, limit } = await sender.windows.read(address);
+  const window = await sender.windows.read(address);
+  const { pending, limit } = window;
+  // A release that fails must not keep earlier transactions from being resent.
+  const release = heldFrom === undefined ? undefined : releaseWindow(pass, address, heldFrom, window);
+  const released = (await release?.catch(() => undefined)) ?? Number.POSITIVE_INFINITY;
   for (let page = open; ; ) {
     const inWindow = page.filter(({ nonce }) => nonce >= latest && nonce < limit);
-    await resend(pass, inWindow, counts);
+    const due = inWindow.filter((transaction) => transaction.nonce >= released || isDue(pass, transaction));
+    await resend(pass, await unlessFrozen(pass, due), counts);
     // Beyond the first page, read only the transactions that the node lacks.
     const from = Math.max(pending, (page.at(-1)?.nonce ?? limit) + 1);
     if (page.length < PASS_SIZE || from >= limit) break;
@@ -40,6 +49,7 @@ export async function resendWindow(pass: Pass, open: OpenTransaction[]): Promise
   if (dropped > 0)
     log.warn({ account: address, dropped }, "a node's transaction pool dropped transactions that it had accepted");
   if (resent > 0) log.info({ account: address, resent }, 'resent transactions');
+  await release;
   return counts;
 }
 
@@ -49,12 +59,9 @@ function asPooled({ raw }: OpenTransaction): PooledTransaction {
 }
 
 async function resend(pass: Pass, waiting: OpenTransaction[], counts: Resent): Promise<void> {
-  const due = await followed(
-    pass,
-    waiting.filter((transaction) => isDue(pass, transaction)),
-  );
+  const due = await followed(pass, waiting);
   for (let at = 0; at < due.length; at += SEND_AT_ONCE) {
-    const batch = due.slice(at, at + SEND_AT_ONCE);
+    const batch = await unlessFrozen(pass, due.slice(at, at + SEND_AT_ONCE));
     const outcomes = await send(pass, batch);
     const accepted = batch.filter((_, index) => outcomes[index]!.kind === 'accepted');
     if (accepted.length > 0) {
@@ -76,9 +83,15 @@ async function resend(pass: Pass, waiting: OpenTransaction[], counts: Resent): P
   }
 }
 
+/** A frozen account resends no transaction of a user, because the earlier attempt may have reached no node. */
+async function unlessFrozen({ freezes, account }: Pass, due: OpenTransaction[]): Promise<OpenTransaction[]> {
+  const isStopped = due.length > 0 && (await freezes.stopsSending(account.address));
+  return isStopped ? due.filter(({ isEmpty }) => isEmpty) : due;
+}
+
 /**
  * Marks transactions as followed, so that a refusal seen by their request no longer closes them. Omits those closed
- * meanwhile.
+ * meanwhile, and held ones.
  */
 async function followed({ store }: Pass, due: OpenTransaction[]): Promise<OpenTransaction[]> {
   const open = await markFollowed(
@@ -125,12 +138,8 @@ async function abandonIfRefused(
   log.error(fields, 'abandoned a transaction');
 }
 
-function isDue(
-  { sender, account, options }: Pass,
-  { nonce, status, ageSeconds, sentSecondsAgo, privateSend }: OpenTransaction,
-): boolean {
+function isDue({ options }: Pass, { status, ageSeconds, sentSecondsAgo, privateSend }: OpenTransaction): boolean {
   const { graceSeconds } = options;
-  if (status === 'signed' && sender.windows.wasHeld(account.address, nonce)) return true;
   if (status === 'signed') return ageSeconds >= graceSeconds * (privateSend === undefined ? 1 : PRIVATE_GRACE);
   return (sentSecondsAgo ?? ageSeconds) >= options.resendSeconds;
 }

@@ -1,5 +1,5 @@
 import type { Queries } from '../../adapters/store/store.ts';
-import { UNFINISHED } from '../transactions/rows.ts';
+import { IS_HELD, UNFINISHED } from '../transactions/rows.ts';
 
 /** Records that a node accepted resent transactions. */
 export async function markSent(queries: Queries, ids: string[]): Promise<void> {
@@ -13,16 +13,17 @@ export async function markSent(queries: Queries, ids: string[]): Promise<void> {
 /**
  * Marks unfinished transactions before the repair loop sends them. A `signed` row is always written, for the reason
  * given at `confirmStored`.
- * @returns the ids that are still unfinished
+ * @returns the ids that are still unfinished, and not held
  */
 export async function markFollowed(queries: Queries, ids: string[]): Promise<Set<string>> {
   if (ids.length === 0) return new Set();
   const rows = await queries.query<{ id: string }>(
     `WITH marked AS (
-       UPDATE transactions SET followed = true
-       WHERE id = ANY($1::uuid[]) AND ${UNFINISHED} AND (status <> 'sent' OR NOT followed) RETURNING id)
+       UPDATE transactions t SET followed = true
+       WHERE id = ANY($1::uuid[]) AND ${UNFINISHED} AND NOT ${IS_HELD} AND (status <> 'sent' OR NOT followed) RETURNING id)
      SELECT id FROM marked UNION ALL
-     SELECT id FROM transactions WHERE id = ANY($1::uuid[]) AND followed AND ${UNFINISHED} AND status <> 'signed'`,
+     SELECT id FROM transactions t
+     WHERE id = ANY($1::uuid[]) AND followed AND ${UNFINISHED} AND NOT ${IS_HELD} AND status <> 'signed'`,
     [ids],
   );
   return new Set(rows.map(({ id }) => id));

@@ -1,15 +1,14 @@
 /** Reprices or cancels an unmined transaction. It keeps its row, and the block that uses its nonce decides (docs/adr/0064). */
 import { Transaction } from 'ethers';
-import { type ChainClient, getNonce } from '../../adapters/geth/chain.ts';
+import { getNonce } from '../../adapters/geth/chain.ts';
 import { type PrivateSender, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import type { Caller } from '../../base/caller.ts';
 import { notReplaceable, transactionRejected } from '../../base/errors.ts';
 import type { TransactionBody, TransactionIntent } from '../../base/intent.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
-import type { Accounts } from '../accounts/accounts.ts';
+import type { Account, Accounts } from '../accounts/accounts.ts';
 import { type SignedTransaction, signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
 import { closeApproval } from '../approvals/rows.ts';
-import type { AuditedStore } from '../audit/audited-change.ts';
 import { auditEntry, OWN_ISSUER, transactionPurpose } from '../audit/entry.ts';
 import type { Freezes } from '../freezes/freezes.ts';
 import type { ChainFacts, ChainFactsCache } from '../gas/chain-facts.ts';
@@ -19,15 +18,15 @@ import { approved, type PolicyAuthorizer } from '../policies/authorizer.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import type { Signatures } from '../signing/signatures.ts';
 import { insertSignedHashes, openTransactions } from '../transactions/rows.ts';
-import { type ReplaceableRow, reserveAtLeast, storeCancellation, storeRepriced } from './rows.ts';
+import { type CancelContext, cancelHeld } from './cancel-held.ts';
+import { type ReplaceableRow, reserveAtLeast, rowById, storeCancellation, storeRepriced } from './rows.ts';
 
 const METHOD = 'POST /v1/transactions/{id}/replace';
 /** Number of an account's unmined transactions that are searched for `next`. */
 const SEARCHED = 1_000;
 
-export interface ReplacementContext extends AuditedStore {
+export interface ReplacementContext extends CancelContext {
   readonly chainConfig: { chainId: number };
-  readonly chain: ChainClient;
   readonly privates: PrivateSender | undefined;
   readonly facts: ChainFactsCache;
   readonly accounts: Accounts;
@@ -36,6 +35,8 @@ export interface ReplacementContext extends AuditedStore {
   readonly authorization: Authorization;
   readonly signatures: Signatures;
   readonly assertUsable: () => void;
+  /** Signs empty transactions for the account's allocated nonces that have none, from `nonce` on. */
+  readonly fillGaps: (account: Account, nonce: number) => Promise<unknown>;
 }
 
 export interface Replacement {
@@ -50,7 +51,9 @@ export interface Replaced {
   readonly gasPrice: bigint;
   readonly cancel: boolean;
   /** Nonce of the account's next transaction that offers less than was asked for. */
-  readonly next: number | undefined;
+  readonly next?: number | undefined;
+  /** Set if nothing was sent, because the transaction was held. */
+  readonly held?: true | undefined;
 }
 
 /** @throws RpcError. The transaction is then unchanged, unless the database failed after the replacement was sent. */
@@ -60,17 +63,39 @@ export async function replaceTransaction(
   caller: Caller,
   request: Replacement,
 ): Promise<Replaced> {
+  const account = context.accounts.get(row.address);
+  context.assertUsable();
+  const rules = await context.authorization.authenticate(caller, account, { kind: 'message', method: METHOD });
+  if (!row.isHeld || !cancels(row, request)) return signReplacement(context, row, caller, request, rules);
+  const origin = { who: caller.identity, method: METHOD, verdict: { result: 'allowed' as const, rules } };
+  // It was released or closed meanwhile, or a node has it after all.
+  if (!(await cancelHeld(context, account, { origin, id: row.id })))
+    return signReplacement(context, (await rowById(context.store, row.id))!, caller, request, rules);
+  // The caller's session can sign now. After a failure, the repair loop fills the nonce.
+  await context.fillGaps(account, row.nonce).catch(() => undefined);
+  return { hash: row.hash, gasPrice: priceOf(Transaction.from(row.raw)), cancel: true, held: true };
+}
+
+/** A cancellation stays one, and the signer's own fillers and anchors need not be mined. */
+const cancels = (row: ReplaceableRow, request: Replacement): boolean =>
+  request.cancel || row.cancellation !== null || row.purpose === 'filler' || row.issuer === OWN_ISSUER;
+
+async function signReplacement(
+  context: ReplacementContext,
+  row: ReplaceableRow,
+  caller: Caller,
+  request: Replacement,
+  rules: string[],
+): Promise<Replaced> {
   const { store, chain, policies } = context;
   const { id, address, nonce } = row;
   const account = context.accounts.get(address);
-  context.assertUsable();
-  const rules = await context.authorization.authenticate(caller, account, { kind: 'message', method: METHOD });
   const isOpen = row.status === 'signed' || row.status === 'sent';
   if (!isOpen || (await getNonce(chain, address)) > nonce)
     throw notReplaceable('it is no longer pending', `Read its outcome with GET /v1/transactions/${id}.`);
 
-  // 1. Price. A cancellation stays one, and the signer's own fillers and anchors need not be mined.
-  const cancel = request.cancel || row.cancellation !== null || row.purpose === 'filler' || row.issuer === OWN_ISSUER;
+  // 1. Price.
+  const cancel = cancels(row, request);
   const facts = await context.facts.get();
   const pending = Transaction.from(row.cancellation ?? row.raw);
   const isNewCall = cancel && row.cancellation === null;
@@ -110,7 +135,7 @@ export async function replaceTransaction(
   const { open } = await openTransactions(store, address, SEARCHED);
   const asked = request.gasPrice ?? facts.gasPrice;
   const next = open.find((each) => each.nonce > nonce && priceOf(Transaction.from(each.raw)) < asked)?.nonce;
-  return { hash: signed.hash, gasPrice, cancel, next };
+  return { hash: signed.hash, gasPrice, cancel, next, held: row.isHeld || undefined };
 }
 
 /**
@@ -184,7 +209,11 @@ async function sendRepriced(
   row: ReplaceableRow,
   signed: SignedTransaction,
 ): Promise<void> {
-  await send(context, signed, row.privateArgs);
+  // The replacement of a held transaction is held in its place.
+  if (!row.isHeld) {
+    await context.freezes.check(context.accounts.get(row.address));
+    await send(context, signed, row.privateArgs);
+  }
   await storeRepriced(context.store, row.id, signed);
 }
 

@@ -5,12 +5,15 @@ import { type RestRequest, type RestResponse, type RestRoute, route } from '../.
 import { isAdministrator } from '../../base/rest-shared.ts';
 import { namedAccount } from '../accounts/accounts.ts';
 import { transactionById } from '../payments/history-rows.ts';
+import { cancelHeldRoute } from './held-route.ts';
 import { type ReplacementContext, replaceTransaction } from './replace.ts';
 import { type ReplaceableRow, rowAtNonce, rowById } from './rows.ts';
 
 const replaceBody = z
   .strictObject({
-    cancel: z.boolean().optional().meta({ description: 'Sends an empty transaction with the same nonce instead.' }),
+    cancel: z.boolean().optional().meta({
+      description: 'Sends an empty transaction with the same nonce instead, or closes a held transaction at once.',
+    }),
     gasPrice: z
       .string()
       .regex(/^[0-9]{1,30}$/, 'must be a whole number of wei')
@@ -24,9 +27,15 @@ const replacement = z
     id: z.uuid(),
     account: z.string(),
     nonce: z.int(),
-    hash: z.string().meta({ description: 'The hash of the replacement.' }),
+    hash: z
+      .string()
+      .meta({ description: 'The hash of the replacement, or of the held transaction that was cancelled.' }),
     gasPrice: z.string(),
     cancel: z.boolean(),
+    held: z
+      .literal(true)
+      .optional()
+      .meta({ description: 'Set if the signer held the transaction, so that nothing was sent.' }),
     next: z
       .int()
       .optional()
@@ -48,12 +57,14 @@ export function replacementRoutes(context: ReplacementContext): RestRoute[] {
       body: replaceBody,
       responses: {
         202: {
-          description: 'The replacement was sent. The earlier transaction can still be mined instead.',
+          description:
+            'The replacement was sent, unless the transaction was held. The earlier transaction can still be mined instead.',
           body: replacement,
         },
       },
       handle: (request) => replace(context, request).catch(throwDatabaseError),
     }),
+    cancelHeldRoute(context),
   ];
 }
 

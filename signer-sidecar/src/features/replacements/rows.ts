@@ -1,6 +1,6 @@
 /** SQL for transactions that are repriced, cancelled, or lose their nonce to another one (docs/adr/0064). */
 import type { Queries } from '../../adapters/store/store.ts';
-import { endTransaction, markMined, ofApproval, type TransactionStatus } from '../transactions/rows.ts';
+import { endTransaction, IS_HELD, markMined, ofApproval, type TransactionStatus } from '../transactions/rows.ts';
 
 export interface ReplaceableRow {
   readonly id: string;
@@ -17,12 +17,14 @@ export interface ReplaceableRow {
   readonly subject: string;
   readonly policy: string | null;
   readonly isPayment: boolean;
+  readonly isHeld: boolean;
   readonly approvalId: string | null;
 }
 
 const SELECT = `SELECT id, address, nonce::float8 AS nonce, status, purpose, raw, hash, cancellation, issuer, subject, policy,
     coalesce(earlier_hashes, '{}') AS "earlierHashes", private_args AS "privateArgs",
-    p.transaction_id IS NOT NULL AS "isPayment", ${ofApproval('approval_id')} AS "approvalId"
+    p.transaction_id IS NOT NULL AS "isPayment", ${ofApproval('approval_id')} AS "approvalId",
+    status IN ('signed', 'sent') AND ${IS_HELD} AS "isHeld"
   FROM transactions t LEFT JOIN payments p ON p.transaction_id = t.id`;
 
 const IS_LIVE = "status IN ('signed', 'sent', 'mined')";

@@ -20,10 +20,9 @@ export async function deliver(
   account: Account,
   stored: StoredTransaction,
   attempt: number,
-  mayHold: boolean,
 ): Promise<'done' | 'again'> {
   const { log, sender } = context;
-  const outcome = await sender.send(account.address, stored, mayHold);
+  const outcome = await sender.send(account.address, stored);
   const fields = { account: account.address, nonce: stored.nonce, hash: stored.hash };
   switch (outcome.kind) {
     case 'accepted':

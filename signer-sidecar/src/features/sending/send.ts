@@ -104,8 +104,7 @@ async function send(context: SendContext, signing: SigningRequest): Promise<Sent
     // 5. Store. Only this commit uses up the nonce.
     const stored = await allocation.store();
 
-    // 6. Send, unless a long backlog is ahead. If the node refuses the transaction, its nonce is released.
-    if ((await deliver(context, account, stored, attempt, request.nonce === undefined)) === 'done')
-      return { ...stored, doubts };
+    // 6. Send, unless the transaction is held. If the node refuses the transaction, its nonce is released.
+    if ((await deliver(context, account, stored, attempt)) === 'done') return { ...stored, doubts };
   }
 }

@@ -1,6 +1,7 @@
-/** The tables whose changes stop something, or lift a stop. Their triggers are in migration 0051. */
+/** The tables whose changes stop something, or lift a stop. Their triggers are created with `journaled` of migration 0051. */
 import type { Queries } from '../../adapters/store/store.ts';
 import { recordRejection } from '../approvals/objections.ts';
+import { cancelAgain } from '../transactions/rows.ts';
 
 /** A row's columns, as the journal has them. */
 export type State = Record<string, unknown>;
@@ -39,5 +40,7 @@ export const STOP_TABLES: Readonly<Record<string, StopTable>> = {
   changes: { insertIf: "r.closed = 'rejected'" },
   administrator_quorums: { insertIf: 'true' },
   own_payees: { insertIf: 'true' },
-  transactions: {},
+  transactions: {
+    afterChange: async (queries, { id, cancelled_at: at }) => at && cancelAgain(queries, id as string),
+  },
 };

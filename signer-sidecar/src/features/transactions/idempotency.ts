@@ -63,6 +63,9 @@ export async function mayRepeat(store: Store, { identity, idempotencyKey }: Call
   return key.join().includes('\0') || (await countUses(store, key).catch(throwDatabaseError)).uses > 0;
 }
 
+/** SQL: a transaction that was cancelled before any node saw it has no claim to its key. */
+const MAY_BE_SEEN = '(cancelled_at IS NULL OR followed)';
+
 /** Selects the key's current transaction, and abandoned ones that had the key. Of those, `followed` ones come first. */
 const EARLIER = `
   SELECT t.id, ${STATUS} AS status, t.nonce, t.raw, t.hash, t.private_args, false AS unsettled, false AS cancelled
@@ -76,7 +79,7 @@ const EARLIER = `
       t.cancellation IS NOT NULL
     FROM transactions t
     WHERE t.issuer = $1 AND t.subject = $2 AND t.idempotency_key = $3 AND t.request_hash = $4
-      AND t.status IN ('failed', 'replaced') AND t.created_at > now() - interval '7 days'
+      AND t.status IN ('failed', 'replaced') AND t.created_at > now() - interval '7 days' AND ${MAY_BE_SEEN}
     ORDER BY t.followed DESC, t.created_at DESC LIMIT 50)`;
 
 /**
@@ -211,7 +214,7 @@ export async function transactionOfKey(
        FROM transactions WHERE id IN (
          SELECT transaction_id FROM idempotency_keys WHERE issuer = $1 AND subject = $2 AND key = $3
          UNION ALL SELECT id FROM transactions WHERE issuer = $1 AND subject = $2 AND idempotency_key = $3
-           AND status IN ('failed', 'replaced') AND created_at > now() - interval '7 days')
+           AND status IN ('failed', 'replaced') AND created_at > now() - interval '7 days' AND ${MAY_BE_SEEN})
        ORDER BY created_at DESC LIMIT 1`,
       [identity.issuer, identity.subject, idempotencyKey],
     )

@@ -1,7 +1,12 @@
 import type { Sender } from './sender.ts';
 
-/** Explains why the account's unmined transactions wait, if validators leave its next one out. */
+/** Explains why the account's unmined transactions wait, if it is frozen or validators leave its next one out. */
 export function strandedStep({ sender }: { readonly sender: Sender }, address: string): { nextStep?: string } {
+  if (sender.freezes.wasFrozen(address))
+    return {
+      nextStep:
+        'The account is frozen. A transaction that no node has waits until an administrator unfreezes the account or cancels it. Do not pay again.',
+    };
   const nonce = sender.windows.strandedNonce(address);
   if (nonce === undefined) return {};
   return {

@@ -5,6 +5,7 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
+import { OWN_ISSUER } from '../audit/entry.ts';
 import { insertPaidPayees } from '../payees/history-rows.ts';
 import type { Charge } from '../policies/spending-rows.ts';
 
@@ -53,6 +54,8 @@ export interface StoredTransaction {
   privateSend?: PrivateSend | undefined;
   /** False if an earlier request with the same idempotency key created the transaction. */
   fresh: boolean;
+  /** When the database let its request send it, in milliseconds of performance.now(). If absent, only the repair loop may. */
+  releasedAt?: number | undefined;
 }
 
 export interface OpenTransaction {
@@ -65,6 +68,8 @@ export interface OpenTransaction {
   raw: string;
   hash: string;
   privateSend?: PrivateSend | undefined;
+  /** Whether the bytes move nothing: a filler, an anchor or a cancellation. */
+  isEmpty: boolean;
   /** Seconds since the transaction was stored, and since a node last accepted it. */
   ageSeconds: number;
   sentSecondsAgo: number | undefined;
@@ -78,6 +83,9 @@ export const UNFINISHED = "status NOT IN ('mined', 'failed', 'replaced')";
 
 /** SQL: a transaction's status. Use it instead of the column wherever `signed` and `sent` differ (see `markAccepted`). */
 export const STATUS = "CASE WHEN status = 'signed' AND sent_at IS NOT NULL THEN 'sent' ELSE status END";
+
+/** SQL: the unmined transaction `t` is held (see nonces/held-rows.ts). */
+export const IS_HELD = '(SELECT t.nonce >= held_from FROM nonces n WHERE n.address = t.address) IS TRUE';
 
 /** SQL that inserts a JSON array of payments, each with its transaction's `id`. */
 export const insertPayments = (json: string): string => `
@@ -237,6 +245,15 @@ export async function endTransaction(
   return ended.length > 0;
 }
 
+/** The `error` of a held transaction that was cancelled. */
+export const CANCELLED = 'it was cancelled while the signer held it';
+
+/** Repeats a held transaction's cancellation that a failover lost. The proof is lost too, so it counts as abandoned. */
+export async function cancelAgain(queries: Queries, id: string): Promise<void> {
+  if (await endTransaction(queries, id, 'failed', CANCELLED))
+    await queries.query('UPDATE transactions SET followed = true WHERE id = $1', [id]);
+}
+
 /** Records signatures that have no row of their own, so that their debits and their nonce are explained. */
 export async function insertSignedHashes(
   queries: Queries,
@@ -251,15 +268,16 @@ export async function insertSignedHashes(
   );
 }
 
-/** Lists the account's unmined transactions in nonce order, with the next nonce from the same snapshot. */
+/** Lists the account's unmined transactions in nonce order, with the next nonce and the first held one from the same snapshot. */
 export async function openTransactions(
   queries: Queries,
   address: string,
   limit: number,
   fromNonce = 0,
-): Promise<{ next: number | undefined; open: OpenTransaction[] }> {
+): Promise<{ next: number | undefined; heldFrom: number | undefined; open: OpenTransaction[] }> {
   const rows = await queries.query<Record<string, unknown>>(
-    `SELECT n.next, t.id, t.nonce, t.purpose, t.hash, coalesce(t.cancellation, t.raw) AS raw,
+    `SELECT n.next, CASE WHEN n.held_from < n.next THEN n.held_from::float8 END AS held_from,
+       t.purpose = 'filler' OR t.issuer = '${OWN_ISSUER}' OR t.cancellation IS NOT NULL AS empty, t.id, t.nonce, t.purpose, t.hash, coalesce(t.cancellation, t.raw) AS raw,
        CASE WHEN t.cancellation IS NULL THEN t.private_args END AS private_args,
        extract(epoch FROM now() - t.created_at) AS age, extract(epoch FROM now() - t.sent_at) AS sent
      FROM nonces n LEFT JOIN transactions t ON t.address = n.address AND t.status IN ('signed', 'sent')
@@ -280,12 +298,14 @@ export async function openTransactions(
             raw: row.raw as string,
             hash: row.hash as string,
             privateSend: readPrivateSend(row.private_args),
+            isEmpty: row.empty as boolean,
             ageSeconds: Number(row.age),
             sentSecondsAgo: row.sent === null ? undefined : Number(row.sent),
           },
         ],
   );
-  return { next: rows[0] === undefined ? undefined : Number(rows[0].next), open };
+  const heldFrom = (rows[0]?.held_from ?? undefined) as number | undefined;
+  return { next: rows[0] === undefined ? undefined : Number(rows[0].next), heldFrom, open };
 }
 
 /**

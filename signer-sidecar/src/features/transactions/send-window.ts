@@ -3,6 +3,7 @@
  * to each peer once, so a validator that drops one also loses those behind it, and gets back about 64 at a time.
  */
 import { type AccountNonces, type ChainClient, getHead, getNonces, oneNode } from '../../adapters/geth/chain.ts';
+import { withNodeTimeout } from '../../adapters/geth/node-timeout.ts';
 import { countPending, KEPT_BEHIND_GAP, POOL_ROOM, type PooledTransaction } from '../../adapters/geth/pool.ts';
 import { cached } from '../../base/cached.ts';
 import { isStranded, nextWait, type SealedBlock, sealedBlock, type Wait } from './stranded.ts';
@@ -11,6 +12,8 @@ import { isStranded, nextWait, type SealedBlock, sealedBlock, type Wait } from '
 const RECENT_MS = 10_000;
 const GROWTH = 2;
 const OBSERVATION_AGE_MS = 500;
+/** The account is locked while a batch waits for its window, so the previous window applies after this time. */
+const LOCKED_READ_MS = 1_000;
 
 export interface Observation extends AccountNonces {
   /** Unix time, in milliseconds. */
@@ -57,7 +60,6 @@ interface Account {
   readonly read: () => Promise<SendWindow>;
   window?: SendWindow;
   stored?: PooledTransaction;
-  highestHeld: number;
 }
 
 /** Each gateway observes the chain by itself, so gateways that share an account need no common state. */
@@ -83,15 +85,9 @@ export class SendWindows {
   async limitFor(address: string, highest: number): Promise<number> {
     const account = this.#account(address);
     if (account.window !== undefined && highest < account.window.latest + KEPT_BEHIND_GAP) return highest + 1;
+    const window = await withNodeTimeout(account.read(), LOCKED_READ_MS).catch(() => account.window);
     // Without a node, the send reports the failure.
-    const limit = (await account.read().catch(() => undefined))?.limit ?? highest + 1;
-    if (highest >= limit) account.highestHeld = highest;
-    return limit;
-  }
-
-  /** Whether this gateway has held back this nonce or a later one. No request is then sending it. */
-  wasHeld(address: string, nonce: number): boolean {
-    return nonce <= this.#account(address).highestHeld;
+    return window?.limit ?? highest + 1;
   }
 
   /** Returns the nonce that validators leave out of their blocks, as last observed. */
@@ -106,7 +102,7 @@ export class SendWindows {
       account.window = nextWindow(account.window, { ...observed, stored: account.stored });
       return account.window;
     };
-    const account: Account = this.#accounts.get(address) ?? { read: cached(read, OBSERVATION_AGE_MS), highestHeld: -1 };
+    const account: Account = this.#accounts.get(address) ?? { read: cached(read, OBSERVATION_AGE_MS) };
     this.#accounts.set(address, account);
     return account;
   }

@@ -4,23 +4,34 @@ import type { Outcome } from '../../adapters/geth/outcome.ts';
 import { type PrivateSender, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
+import type { Freezes } from '../freezes/freezes.ts';
 import { markAccepted, markReported, type StoredTransaction } from './rows.ts';
-import { SendWindows } from './send-window.ts';
+import type { SendWindows } from './send-window.ts';
 
 const MAX_BATCH = 64;
 const MARK_DELAY_MS = 50;
 
-/** A `held` transaction is beyond the send window. The repair loop sends it in its turn. */
+/** A `held` transaction was not sent. The repair loop sends it in its turn, unless the account is frozen. */
 export type Delivery = Outcome | { kind: 'held' };
 
 interface Waiting {
   transaction: StoredTransaction;
-  mayHold: boolean;
+  isOwn: boolean;
   resolve(outcome: Delivery): void;
+}
+
+interface SenderParts {
+  readonly chain: ChainClient;
+  readonly privates: PrivateSender | undefined;
+  readonly store: Store;
+  readonly log: Logger;
+  readonly windows: SendWindows;
+  readonly freezes: Freezes;
 }
 
 export class Sender {
   readonly windows: SendWindows;
+  readonly freezes: Freezes;
   readonly #chain: ChainClient;
   readonly #privates: PrivateSender | undefined;
   readonly #store: Store;
@@ -30,8 +41,9 @@ export class Sender {
   readonly #marks = new Map<string, Promise<void> | undefined>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(chain: ChainClient, privates: PrivateSender | undefined, store: Store, log: Logger) {
-    this.windows = new SendWindows(chain);
+  constructor({ chain, privates, store, log, windows, freezes }: SenderParts) {
+    this.windows = windows;
+    this.freezes = freezes;
     this.#chain = chain;
     this.#privates = privates;
     this.#store = store;
@@ -40,20 +52,21 @@ export class Sender {
 
   /**
    * Never rejects. An unresponsive node gives the outcome `later`.
-   * @param mayHold false for a client that chose the nonce, because it asks the node for its next one
+   * @param isOwn whether the transaction is the signer's own. It moves nothing, so a freeze does not stop it.
    */
-  async send(address: string, transaction: StoredTransaction, mayHold = true): Promise<Delivery> {
-    const { nonce, privateSend } = transaction;
+  async send(address: string, transaction: StoredTransaction, isOwn = false): Promise<Delivery> {
+    const { releasedAt, privateSend } = transaction;
+    if (releasedAt === undefined) return { kind: 'held' };
     // Private transactions skip the queue. Tessera must first contact all recipients, and the pool tolerates
     // out-of-order nonces.
     if (privateSend !== undefined) {
-      if (mayHold && nonce >= (await this.windows.limitFor(address, nonce))) return { kind: 'held' };
+      if (await this.freezes.stopsSending(address, releasedAt)) return { kind: 'held' };
       return this.#sendPrivate(transaction, privateSend);
     }
     const queue = this.#queues.get(address) ?? { waiting: [], running: false };
     this.#queues.set(address, queue);
     return new Promise((resolve) => {
-      queue.waiting.push({ transaction, mayHold, resolve });
+      queue.waiting.push({ transaction, isOwn, resolve });
       if (!queue.running) void this.#run(address, queue);
     });
   }
@@ -69,11 +82,9 @@ export class Sender {
     await Promise.resolve(); // lets transactions from the same commit join this batch
     while (queue.waiting.length > 0) {
       const next = queue.waiting.splice(0, MAX_BATCH).sort((a, b) => a.transaction.nonce - b.transaction.nonce);
-      const highest = next.findLast(({ mayHold }) => mayHold)?.transaction.nonce;
-      const limit = highest === undefined ? 0 : await this.windows.limitFor(address, highest);
-      const { batch = [], held = [] } = Object.groupBy(next, ({ transaction, mayHold }) =>
-        mayHold && transaction.nonce >= limit ? 'held' : 'batch',
-      );
+      // A slow node can keep the queue waiting until after a freeze.
+      const isStopped = await this.freezes.stopsSending(address, next[0]!.transaction.releasedAt);
+      const { batch = [], held = [] } = Object.groupBy(next, ({ isOwn }) => (isStopped && !isOwn ? 'held' : 'batch'));
       for (const { resolve } of held) resolve({ kind: 'held' });
       const outcomes = await sendRaw(
         this.#chain,

@@ -14,13 +14,16 @@ import { type ChangeServices, changeRoutes } from '../../features/changes/routes
 import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
+import { freezeViews } from '../../features/freezes/views.ts';
 import { transactionRoutes } from '../../features/history/routes.ts';
 import { settlementRoutes } from '../../features/history/settlement-routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
 import { payeeRoutes } from '../../features/payees/list-route.ts';
 import { proposalRoutes } from '../../features/payees/proposal-routes.ts';
 import { fileApprover, paymentFileRoutes } from '../../features/payment-files/routes.ts';
+import { readsAllPayments } from '../../features/payments/access.ts';
 import { policyRoutes } from '../../features/policies/routes.ts';
+import { fillGaps } from '../../features/repair/nonce-gaps.ts';
 import { replacementRoutes } from '../../features/replacements/routes.ts';
 import { reportRoutes } from '../../features/reports/routes.ts';
 import { statementRoutes } from '../../features/statements/routes.ts';
@@ -65,7 +68,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
   const quorum = users && new Quorum(changes, users.organization);
   // Reports, policies and the audit log get no names, because they are signed or hashed as they are.
   const routes = [
-    named(accountRoutes(context)),
+    named(accountRoutes(context, (caller) => freezeViews(store, readsAllPayments(caller)))),
     named(byConfirmedRules(approvalRoutes(context, fileApprover(context)))),
     [assetRoute(context)],
     auditRoutes(store),
@@ -81,7 +84,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     byConfirmedRules(payeeRoutes(context)),
     quorum ? named(proposalRoutes(proposalVotes({ ...changes, policies: context.policies, authenticate }))) : [],
     policyRoutes(store, organization),
-    named(replacementRoutes(context)),
+    named(replacementRoutes({ ...context, fillGaps: (account, nonce) => fillGaps(context, account, nonce) })),
     reportKey ? reportRoutes(context, organization, reportKey) : [],
     named(settlementRoutes(context)),
     statementRoutes(context),

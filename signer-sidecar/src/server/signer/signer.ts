@@ -51,6 +51,7 @@ import { signTransactionOnly } from '../../features/sending/sign-transaction.ts'
 import { Authorization, type Authorizer } from '../../features/signing/authorization.ts';
 import { Signatures } from '../../features/signing/signatures.ts';
 import { OutcomeSweep } from '../../features/transactions/private-outcomes.ts';
+import { SendWindows } from '../../features/transactions/send-window.ts';
 import { Sender } from '../../features/transactions/sender.ts';
 
 const BIND_RETRY_MS = 2_000;
@@ -179,6 +180,7 @@ export class Signer {
     const refusals = new RefusalLog(audit, log);
     const freezes = new Freezes(store, this.#parts.assertMaySign, this.recovery);
     const comparison = new NonceComparison({ store, chain, audit, accounts: this.accounts, freezes, log, onForeign });
+    const windows = new SendWindows(chain);
     const units = new TokenUnits(state ?? chain);
     const policies =
       engine &&
@@ -194,8 +196,8 @@ export class Signer {
       facts: new ChainFactsCache(chain, () => ({ declared: engine?.snapshot()?.minGasPrice, isValidator })),
       gasBounds: new GasBounds(chain),
       partyEvidence: this.#parts.partyEvidence,
-      allocator: new NonceAllocator(store, chain, audit, log, comparison, this.recovery),
-      sender: new Sender(chain, privates, store, log),
+      allocator: new NonceAllocator(store, chain, audit, log, comparison, this.recovery, windows),
+      sender: new Sender({ chain, privates, store, log, windows, freezes }),
       authorization: new Authorization({ store, state, units, policies, authorizers, freezes, refusals, onRefusal }),
       signatures: new Signatures({ hsm, audit, freezes, onSignature }),
       assertMaySign: this.#parts.assertMaySign,

@@ -1,0 +1,27 @@
+import type { Tally } from '@quorum-operator/common/contracts/tally.ts';
+import type { Queries } from '../../adapters/store/store.ts';
+import { type Freeze, withLaterFreezes } from './rows.ts';
+import { tallyOf, unminedGroups } from './tally.ts';
+
+export interface FreezeView extends Freeze {
+  readonly held: Tally;
+  readonly beyondRecall: Tally;
+}
+
+/** Adds the account's unmined transactions to its freeze. */
+export async function withUnmined(queries: Queries, address: string, freeze: Freeze): Promise<FreezeView> {
+  const groups = await unminedGroups(queries, address);
+  const { held = [], sent = [] } = Object.groupBy(groups, ({ isHeld }) => (isHeld ? 'held' : 'sent'));
+  return { ...freeze, held: tallyOf(held), beyondRecall: tallyOf(sent) };
+}
+
+/**
+ * Returns the freezes by address.
+ * @param withSums whether the caller may read the payments of all users
+ */
+export async function freezeViews(queries: Queries, withSums: boolean): Promise<Map<string, Freeze | FreezeView>> {
+  const freezes = await withLaterFreezes(queries);
+  if (!withSums) return freezes;
+  for (const [address, freeze] of freezes) freezes.set(address, await withUnmined(queries, address, freeze));
+  return freezes;
+}
