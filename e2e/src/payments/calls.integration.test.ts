@@ -27,6 +27,8 @@ import { type CallOptions, CHAIN, Treasury, type User } from './treasury.ts';
 const ACME = `0x${'ac'.repeat(20)}`;
 const STRANGER = `0x${'66'.repeat(20)}`;
 const [GRANT, REVOKE] = ['grantRole(bytes32,address)', 'revokeRole(bytes32,address)'];
+/** The tests of this suite share their contracts and policies. */
+const OPENZEPPELIN = "with OpenZeppelin's contracts";
 const APPROVE = 'approve(address,uint256)';
 
 describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)`, { timeout: 120_000 }, () => {
@@ -59,7 +61,8 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
       ],
       { payees: [{ name: 'Acme', address: ACME }] },
     );
-  beforeEach(async () => {
+  beforeEach(async ({ task }) => {
+    if (task.suite?.name === OPENZEPPELIN) return;
     [token] = await Promise.all([treasury.sendFromOutside(null, marketTokenCreation()), declare()]);
   }, 60_000);
 
@@ -252,119 +255,6 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
     expect(await treasury.chain.getCode(JSON.parse(approved.stdout).call.contractAddress)).toMatch(/^0x60/);
   });
 
-  const dryRun = (to: string, signature: string, ...values: unknown[]) =>
-    call({ to, signature, arguments: values, dryRun: true });
-  const batch = (...calls: string[]) => encode('multicall(bytes[])', calls);
-  const transfer = (to: string, tokens: bigint) => encode('transfer(address,uint256)', to, tokens * 10n ** 18n);
-
-  test('the total of nested transfers is in the request, the list, the events and the transaction, and is what moves', async () => {
-    const calls = [transfer(STRANGER, 999_980n), batch(batch(batch(batch(transfer(STRANGER, 500_000n)))))];
-    // A list reads the start of a call first, and these transfers lie beyond it.
-    calls.push(...Array(20).fill(transfer(STRANGER, 1n)));
-    const waiting = await call({ to: euro, signature: 'multicall(bytes[])', arguments: [calls] });
-    const funds = [{ operation: 'transfer', token: euro, amountText: '1,500,000.00 EURT' }];
-    expect([waiting.call.funds, reasons(waiting)]).toMatchObject([funds, ['unknown_payee', 'moves_funds']]);
-    const row = await listed(waiting.id);
-    expect([row.call.funds, row.call.data, reasons(row)]).toMatchObject([funds, undefined, ['unknown_payee']]);
-    const shown = await quorum('approvals', 'show', waiting.id, ...(await treasury.login('carol')));
-    expect(shown.stdout).toMatch(/transfers: +1,500,000.00 EURT/);
-
-    const { id, hash } = await approve(waiting);
-    expect(await read(euro, 'balanceOf(address)', STRANGER)).toBe(BigInt(waiting.call.funds[0].amount));
-    expect((await get(`/v1/transactions/${id}`)).call.funds).toMatchObject(funds);
-    expect((await callEvents(waiting.id)).at(-1)).toMatchObject({
-      type: 'call.executed',
-      data: { funds, hash, transactionId: id, warning: expect.stringContaining(STRANGER) },
-    });
-  });
-
-  test('a nested transfer to the token itself is doubted, also over JSON-RPC', async () => {
-    await declare({ callApproval: undefined });
-    const data = batch(transfer(euro, 1n));
-    expect(reasons(await dryRun(euro, 'multicall(bytes[])', [data]))).toEqual(['token_contract']);
-    const { error } = await treasury.rpc('alice', 'eth_sendTransaction', [{ from: treasury.account, to: euro, data }]);
-    expect(reasons(error.data)).toEqual(['token_contract']);
-  });
-
-  test('the revocation of a role that the address lacks is doubted, also if the role is lost while it waits', async () => {
-    const { outsider } = treasury;
-    const revoke = (role: string, options?: CallOptions) =>
-      call({ to: euro, signature: REVOKE, arguments: [role, outsider] }, options);
-    expect(reasons(await revoke('MINTR_ROLE'))).toEqual(['role_not_held']);
-    const both = [GRANT, REVOKE].map((signature) => encode(signature, hashOf('MINTER_ROLE'), ACME));
-    expect((await dryRun(euro, 'multicall(bytes[])', both)).verdict).toBe('needs_approval');
-    expect(reasons(await dryRun(euro, 'multicall(bytes[])', both.toReversed()))).toEqual(['role_not_held']);
-
-    const [first, second] = [
-      await revoke('MINTER_ROLE', { key: 'first' }),
-      await revoke('MINTER_ROLE', { key: 'second' }),
-    ];
-    expect(reasons(await approve(first))).toEqual(['role_change']);
-    expect(await read(euro, 'hasRole(bytes32,address)', hashOf('MINTER_ROLE'), outsider)).toBe(0n);
-    expect((await revoke('MINTER_ROLE', { key: 'first' })).state).toBe('mined');
-    expect(reasons(await listed(second.id))).toEqual(['role_not_held', 'role_change']);
-    expect((await approve(second)).reason).toBe('doubtful_payment');
-  });
-
-  test("a role's name is checked against the contract's constant, shown to approvers, and erased with private terms", async () => {
-    for (const role of ['FREZER_ROLE', 'AUDITOR_ROLE'])
-      expect(reasons(await dryRun(euro, GRANT, role, ACME)), role).toEqual(['unknown_role']);
-    const { id } = await call({ to: euro, signature: GRANT, arguments: ['FREEZER_ROLE', ACME] });
-    const { call: shown, warnings } = await get(`/v1/approvals/${id}`);
-    expect([shown.arguments[0].text, warnings]).toMatchObject([
-      'FREEZER_ROLE',
-      [{ reason: 'role_change', message: expect.stringContaining('FREEZER_ROLE') }],
-    ]);
-    await treasury.call('alice', `/v1/approvals/${id}/withdraw`, {});
-    await treasury.store.query("UPDATE approval_requests SET terms = 'temporary' WHERE id = $1", [id]);
-    await treasury.store.query('SELECT erase_private_terms(1)');
-    const names = () => treasury.store.query('SELECT role_names FROM approval_calls WHERE approval_id = $1', [id]);
-    await expect.poll(names).toEqual([{ role_names: null }]);
-  });
-
-  test("giving up the account's own control is doubted, and a colleague's role is not", async () => {
-    await declare({ callApproval: undefined });
-    const { account } = treasury;
-    const last = await dryRun(euro, REVOKE, 'DEFAULT_ADMIN_ROLE', account);
-    expect(last.doubts).toMatchObject([
-      { reason: 'loses_control', message: expect.stringContaining('no other holder') },
-    ]);
-    for (const doubted of [
-      await dryRun(euro, 'renounceRole(bytes32,address)', ZeroHash, account),
-      await dryRun(manager, 'renounceRole(uint64,address)', '0', account),
-      await dryRun(deeds, 'renounceOwnership()'),
-    ])
-      expect(reasons(doubted)).toEqual(['loses_control']);
-    await call({ to: euro, signature: GRANT, arguments: ['DEFAULT_ADMIN_ROLE', ACME] });
-    expect(reasons(await dryRun(euro, REVOKE, 'DEFAULT_ADMIN_ROLE', ACME))).toEqual(['role_change']);
-    const handover = { to: euro, signature: REVOKE, arguments: ['DEFAULT_ADMIN_ROLE', account] };
-    expect((await call({ ...handover, accept: ['loses_control'] })).warnings[0]).toMatchObject({
-      accepted: true,
-      message: expect.stringContaining('Other holders: 1.'),
-    });
-    expect(await read(euro, 'hasRole(bytes32,address)', ZeroHash, account)).toBe(0n);
-  });
-
-  test("knows ERC-721's item 0, ERC-1155's items and AccessManager's roles", async () => {
-    await declare({ callApproval: undefined });
-    const item = await call({ to: deeds, arguments: [STRANGER, '0'] });
-    expect([item.call.arguments[1].text, reasons(item)]).toEqual(['item 0', ['allowance']]);
-    expect(await read(deeds, 'getApproved(uint256)', 0)).toBe(BigInt(STRANGER));
-    expect(reasons(await dryRun(euro, APPROVE, STRANGER, '0'))).toEqual([]);
-    const safeTransfer = 'safeTransferFrom(address,address,uint256,uint256,bytes)';
-    const sale = await dryRun(bonds, safeTransfer, treasury.account, ACME, '7', '40', '0x');
-    expect([sale.verdict, sale.call.funds]).toMatchObject(['allowed', [{ amount: '40', items: true }]]);
-
-    const revoke = () => dryRun(manager, 'revokeRole(uint64,address)', '5', ACME);
-    expect(reasons(await revoke())).toEqual(['role_not_held']);
-    const granted = await call({
-      to: manager,
-      signature: 'grantRole(uint64,address,uint32)',
-      arguments: ['5', ACME, '0'],
-    });
-    expect([reasons(granted), reasons(await revoke())]).toEqual([['role_change'], ['role_change']]);
-  });
-
   test('an approved call that reverts in its block gets the event call.reverted', async () => {
     await treasury.sendFromOutside(token, marketCall('move', ZeroAddress, treasury.account, 5, 1));
     const waiting = await call({ signature: 'transfer(address,uint256)', arguments: [ACME, '5'] });
@@ -384,6 +274,177 @@ describe.skipIf(!postgresBinaries())(`calls with approval on ${CHAIN} (Postgres)
       { type: 'call.signed' },
       { type: 'call.reverted', data: { hash: transaction.hash, block: transaction.blockNumber } },
     ]);
+
+    // The repair loop reopens a transaction like this when its block is lost, and then finds it in a block again.
+    await treasury.store.query(
+      `UPDATE transactions SET status = 'sent', block_number = NULL, receipt_status = NULL, reopenings = 1 WHERE id = $1`,
+      [transaction.id],
+    );
+    await expect
+      .poll(async () => (await callEvents(waiting.id)).slice(-2).map(({ type }) => type), { timeout: 30_000 })
+      .toEqual(['call.unconfirmed', 'call.reverted']);
+  });
+
+  describe(OPENZEPPELIN, () => {
+    const NOTE = 'note((uint8,string[])[],string)';
+    const DIRECT = { roles: ['direct'] };
+    const declareBoth = (bravo: string) =>
+      treasury.declare(
+        [
+          { name: 'approved', roles: ['payer'], callApproval: { roles: ['approver'] } },
+          { name: 'direct', ...DIRECT },
+          { name: 'notes', roles: ['clerk'], selectors: [NOTE] },
+        ],
+        {
+          payees: [
+            { name: 'Acme', address: ACME },
+            { name: 'Bravo', address: bravo },
+          ],
+        },
+      );
+    beforeAll(() => declareBoth(`0x${'b1'.repeat(20)}`), 60_000);
+
+    const callNow = (body: object) => call(body, DIRECT);
+    const dryRun = (to: string, signature: string, ...values: unknown[]) =>
+      call({ to, signature, arguments: values, dryRun: true });
+    const batch = (...calls: string[]) => encode('multicall(bytes[])', calls);
+    const transfer = (to: string, tokens: bigint) => encode('transfer(address,uint256)', to, tokens * 10n ** 18n);
+
+    test('the total of nested transfers is in the request, the list, the events and the transaction, and is what moves', async () => {
+      const calls = [transfer(STRANGER, 999_980n), batch(batch(batch(batch(transfer(STRANGER, 500_000n)))))];
+      // A list reads the start of a call first, and these transfers lie beyond it.
+      calls.push(...Array(20).fill(transfer(STRANGER, 1n)));
+      const waiting = await call({ to: euro, signature: 'multicall(bytes[])', arguments: [calls] });
+      const funds = [{ operation: 'transfer', token: euro, amountText: '1,500,000.00 EURT' }];
+      expect([waiting.call.funds, reasons(waiting)]).toMatchObject([funds, ['unknown_payee', 'moves_funds']]);
+      const row = await listed(waiting.id);
+      expect([row.call.funds, row.call.data, reasons(row)]).toMatchObject([funds, undefined, ['unknown_payee']]);
+      const shown = await quorum('approvals', 'show', waiting.id, ...(await treasury.login('carol')));
+      expect(shown.stdout).toMatch(/transfers: +1,500,000.00 EURT/);
+
+      const { id, hash } = await approve(waiting);
+      expect(await read(euro, 'balanceOf(address)', STRANGER)).toBe(BigInt(waiting.call.funds[0].amount));
+      expect((await get(`/v1/transactions/${id}`)).call.funds).toMatchObject(funds);
+      expect((await callEvents(waiting.id)).at(-1)).toMatchObject({
+        type: 'call.executed',
+        data: { funds, hash, transactionId: id, warning: expect.stringContaining(STRANGER) },
+      });
+    });
+
+    test('a nested transfer to the token itself is doubted, also over JSON-RPC', async () => {
+      const data = batch(transfer(euro, 1n));
+      expect(reasons(await dryRun(euro, 'multicall(bytes[])', [data]))).toEqual(['token_contract']);
+      const { error } = await treasury.rpc(
+        'alice',
+        'eth_sendTransaction',
+        [{ from: treasury.account, to: euro, data }],
+        DIRECT,
+      );
+      expect(reasons(error.data)).toEqual(['token_contract']);
+    });
+
+    test("a nested transfer or allowance for a payee's new address is doubted", async () => {
+      await treasury.pay('alice', { token: euro, receiver: 'Bravo', amount: '1', wait: 30 }, DIRECT);
+      const changed = `0x${'b2'.repeat(20)}`;
+      await declareBoth(changed);
+      for (const data of [transfer(changed, 1n), encode(APPROVE, changed, 1)])
+        expect(reasons(await dryRun(euro, 'multicall(bytes[])', [data]))).toEqual(['payee_changed']);
+    });
+
+    test('the plugin reads text as cast does, and shows the fields of a declared struct', async () => {
+      const typed = [`[(1,['north,east',west])]`, "'Euro Token'"];
+      const { stdout } = await quorum(
+        'call',
+        euro,
+        NOTE,
+        ...typed,
+        '--dry-run',
+        '-o',
+        'json',
+        ...(await treasury.login('alice')),
+      );
+      const result = JSON.parse(stdout);
+      const values = result.call.arguments.map(({ value }: Reply['body']) => value);
+      expect([values, reasons(result)]).toEqual([['1', 'north,east', 'west', 'Euro Token'], ['unknown_effect']]);
+    });
+
+    test('the revocation of a role that the address lacks is doubted, also if the role is lost while it waits', async () => {
+      const { outsider } = treasury;
+      const revoke = (role: string, options?: CallOptions) =>
+        call({ to: euro, signature: REVOKE, arguments: [role, outsider] }, options);
+      expect(reasons(await revoke('MINTR_ROLE'))).toEqual(['role_not_held']);
+      const both = [GRANT, REVOKE].map((signature) => encode(signature, hashOf('MINTER_ROLE'), ACME));
+      expect((await dryRun(euro, 'multicall(bytes[])', both)).verdict).toBe('needs_approval');
+      expect(reasons(await dryRun(euro, 'multicall(bytes[])', both.toReversed()))).toEqual(['role_not_held']);
+
+      const [first, second] = [
+        await revoke('MINTER_ROLE', { key: 'first' }),
+        await revoke('MINTER_ROLE', { key: 'second' }),
+      ];
+      expect(reasons(await approve(first))).toEqual(['role_change']);
+      expect(await read(euro, 'hasRole(bytes32,address)', hashOf('MINTER_ROLE'), outsider)).toBe(0n);
+      expect((await revoke('MINTER_ROLE', { key: 'first' })).state).toBe('mined');
+      expect(reasons(await listed(second.id))).toEqual(['role_not_held', 'role_change']);
+      expect((await approve(second)).reason).toBe('doubtful_payment');
+    });
+
+    test("a role's name is checked against the contract's constant, shown to approvers, and erased with private terms", async () => {
+      for (const role of ['FREZER_ROLE', 'AUDITOR_ROLE'])
+        expect(reasons(await dryRun(euro, GRANT, role, ACME)), role).toEqual(['unknown_role']);
+      const { id } = await call({ to: euro, signature: GRANT, arguments: ['FREEZER_ROLE', ACME] });
+      const { call: shown, warnings } = await get(`/v1/approvals/${id}`);
+      expect([shown.arguments[0].text, warnings]).toMatchObject([
+        'FREEZER_ROLE',
+        [{ reason: 'role_change', message: expect.stringContaining('FREEZER_ROLE') }],
+      ]);
+      await treasury.call('alice', `/v1/approvals/${id}/withdraw`, {});
+      await treasury.store.query("UPDATE approval_requests SET terms = 'temporary' WHERE id = $1", [id]);
+      await treasury.store.query('SELECT erase_private_terms(1)');
+      const names = () => treasury.store.query('SELECT role_names FROM approval_calls WHERE approval_id = $1', [id]);
+      await expect.poll(names).toEqual([{ role_names: null }]);
+    });
+
+    test("giving up the account's own control is doubted, and a colleague's role is not", async () => {
+      const { account } = treasury;
+      const last = await dryRun(euro, REVOKE, 'DEFAULT_ADMIN_ROLE', account);
+      expect(last.doubts).toMatchObject([
+        { reason: 'loses_control', message: expect.stringContaining('no other holder') },
+      ]);
+      for (const doubted of [
+        await dryRun(euro, 'renounceRole(bytes32,address)', ZeroHash, account),
+        await dryRun(manager, 'renounceRole(uint64,address)', '0', account),
+        await dryRun(deeds, 'renounceOwnership()'),
+        await dryRun(deeds, 'transferOwnership(address)', deeds),
+      ])
+        expect(reasons(doubted)).toEqual(['loses_control']);
+      await callNow({ to: euro, signature: GRANT, arguments: ['DEFAULT_ADMIN_ROLE', ACME] });
+      expect(reasons(await dryRun(euro, REVOKE, 'DEFAULT_ADMIN_ROLE', ACME))).toEqual(['role_change']);
+      const handover = { to: euro, signature: REVOKE, arguments: ['DEFAULT_ADMIN_ROLE', account] };
+      expect((await callNow({ ...handover, accept: ['loses_control'] })).warnings[0]).toMatchObject({
+        accepted: true,
+        message: expect.stringContaining('Other holders: 1.'),
+      });
+      expect(await read(euro, 'hasRole(bytes32,address)', ZeroHash, account)).toBe(0n);
+    });
+
+    test("knows ERC-721's item 0, ERC-1155's items and AccessManager's roles", async () => {
+      const item = await callNow({ to: deeds, arguments: [STRANGER, '0'] });
+      expect([item.call.arguments[1].text, reasons(item)]).toEqual(['item 0', ['allowance']]);
+      expect(await read(deeds, 'getApproved(uint256)', 0)).toBe(BigInt(STRANGER));
+      expect(reasons(await dryRun(euro, APPROVE, STRANGER, '0'))).toEqual([]);
+      const safeTransfer = 'safeTransferFrom(address,address,uint256,uint256,bytes)';
+      const sale = await dryRun(bonds, safeTransfer, treasury.account, ACME, '7', '40', '0x');
+      expect([sale.verdict, sale.call.funds]).toMatchObject(['needs_approval', [{ amount: '40', items: true }]]);
+
+      const revoke = () => dryRun(manager, 'revokeRole(uint64,address)', '5', ACME);
+      expect(reasons(await revoke())).toEqual(['role_not_held']);
+      const granted = await callNow({
+        to: manager,
+        signature: 'grantRole(uint64,address,uint32)',
+        arguments: ['5', ACME, '0'],
+      });
+      expect([reasons(granted), reasons(await revoke())]).toEqual([['role_change'], ['role_change']]);
+    });
   });
 
   test('the audit log with these entries verifies', async () => {

@@ -1,40 +1,51 @@
 /** Doubts about a contract call, from its nested payments and from what the contract says about its roles. */
 import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
+import { ZeroAddress } from 'ethers';
 import { rolesById, type Step } from '../../adapters/geth/decode-call.ts';
 import { allowanceCall, delegatedRecipient, tokenCall } from '../../adapters/geth/erc20.ts';
 import { countHolders, declaredRole, holdsRole } from '../../adapters/geth/roles.ts';
-import { movementsOf, partyText } from '../payments/call-funds.ts';
+import { movementsOf, partyText, tokenAddress } from '../call-effects/funds.ts';
+import { isAdminRole, MAX_ROLE_CHANGES, roleChanges } from '../call-effects/warnings.ts';
 import { decoded } from '../payments/call-view.ts';
-import { isAdminRole, MAX_ROLE_CHANGES, roleChanges } from '../payments/call-warnings.ts';
 import type { PaymentContext } from '../payments/context.ts';
 import { type CallRequest, chainOf } from '../payments/transfer.ts';
-import type { Detector, Examined } from './examined.ts';
+import type { Detector, Payment } from './examined.ts';
 import { changedAddresses, mistakenRecipients } from './recipients.ts';
 
 const distinct = (doubts: readonly Doubt[]): Doubt[] => [...new Map(doubts.map((one) => [one.message, one])).values()];
 
-/** Examines each recipient in a call like that of a plain payment. */
+/** Examines each recipient and spender in a call like that of a plain payment or allowance. */
 export const nestedPayments: Detector = (context, requests) =>
   Promise.all(
     requests.map(async (request) => {
-      const payments = paymentsIn(context, request);
-      if (payments.length === 0) return [];
-      const found = [await mistakenRecipients(context, payments), await changedAddresses(context, payments)];
+      const { to, data } = request.intent;
+      // The other detectors read these functions themselves.
+      if (to === undefined || data === '0x' || tokenCall(data) || delegatedRecipient(data) || allowanceCall(data))
+        return [];
+      const { steps } = decoded(context, { to, data });
+      const examined = (payments: readonly Payment[]) => payments.map((payment) => ({ ...request, payment }));
+      const paid = examined(paymentsIn(steps, to));
+      const allowed = examined(allowancesIn(steps, to));
+      if (paid.length + allowed.length === 0) return [];
+      const found = [await mistakenRecipients(context, paid), await changedAddresses(context, [...paid, ...allowed])];
       return distinct(found.flat(2));
     }),
   );
 
-function paymentsIn(context: PaymentContext, request: Examined): Examined[] {
-  const { to, data } = request.intent;
-  // The other detectors read these functions themselves.
-  if (to === undefined || data === '0x' || tokenCall(data) || delegatedRecipient(data) || allowanceCall(data))
-    return [];
-  const steps = decoded(context, { to, data }).steps;
-  const movements = movementsOf(steps, (step) => ({ address: step.arguments.token ?? (step.isOwn ? to : undefined) }));
-  return movements.flatMap(({ operation, token, to: recipient, amount }) => {
-    if (recipient === undefined) return [];
-    const payment = { token: token.address, recipient, amount: String(amount) };
-    return { ...request, payment: { ...payment, operation: operation === 'mint' ? operation : undefined } };
+function paymentsIn(steps: readonly Step[], contract: string): Payment[] {
+  const movements = movementsOf(steps, (step) => ({ address: tokenAddress(step, contract) }));
+  return movements.flatMap(({ operation, token: { address: token }, to: recipient, amount }) =>
+    recipient === undefined
+      ? []
+      : { token, recipient, amount: String(amount), operation: operation === 'mint' ? operation : undefined },
+  );
+}
+
+function allowancesIn(steps: readonly Step[], contract: string): Payment[] {
+  return steps.flatMap((step) => {
+    const { spender, amount } = step.arguments;
+    if (step.effect !== 'allowance' || amount === '0') return [];
+    return { token: tokenAddress(step, contract), recipient: spender!, amount: amount! };
   });
 }
 
@@ -55,11 +66,18 @@ export async function doubtsOfCall(context: PaymentContext, request: CallRequest
       : roleNotHeld(context, request, step, changes.slice(0, at));
   });
   const doubts = (await Promise.all(ofChanges)).filter((doubt) => doubt !== undefined);
-  if (steps.some(({ effect, isOwn }) => isOwn && effect === 'renounce')) {
+  return distinct([...doubts, ...steps.flatMap((step) => lostOwnership(request, step) ?? [])]);
+}
+
+function lostOwnership({ call }: CallRequest, { effect, isOwn, arguments: given }: Step): Doubt | undefined {
+  if (isOwn && effect === 'renounce') {
     const message = "The calling account gives up the contract's ownership. No account can get it back.";
-    doubts.push({ reason: 'loses_control', message });
+    return { reason: 'loses_control', message };
   }
-  return distinct(doubts);
+  const heir = given.newOwner ?? given.newAdmin;
+  if (!isOwn || (heir !== call.to && heir !== ZeroAddress)) return undefined;
+  const message = `Control goes to ${heir === ZeroAddress ? 'the zero address' : 'the contract itself'}, which usually can never use it or give it back.`;
+  return { reason: 'loses_control', message };
 }
 
 const roleText = ({ call }: CallRequest, role: string): string => rolesById(call.roleNames).get(role) ?? role;

@@ -12,9 +12,9 @@ import {
   fragmentOf,
   rolesById,
 } from '../../adapters/geth/decode-call.ts';
+import { argumentText, fundsOf, nameOf, readTokens } from '../call-effects/funds.ts';
+import { callWarnings } from '../call-effects/warnings.ts';
 import { payeeName } from '../payees/names.ts';
-import { argumentText, fundsOf, nameOf, readTokens } from './call-funds.ts';
-import { callWarnings } from './call-warnings.ts';
 import type { ViewContext } from './context.ts';
 import type { Call, CallRequest } from './transfer.ts';
 import type { Warning } from './warnings.ts';

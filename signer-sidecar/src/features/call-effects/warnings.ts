@@ -4,14 +4,27 @@ import { ZeroAddress, ZeroHash } from 'ethers';
 import type { DecodedCall, Step } from '../../adapters/geth/decode-call.ts';
 import { tokenCall } from '../../adapters/geth/erc20.ts';
 import { knownPayees } from '../payees/names.ts';
-import { argumentText, isUnlimited, movementsOf, nameOf, partyText, type Token, type TokenOf } from './call-funds.ts';
-import type { ViewContext } from './context.ts';
-import type { Warning } from './warnings.ts';
+import {
+  argumentText,
+  type EffectContext,
+  isUnlimited,
+  movementsOf,
+  nameOf,
+  partyText,
+  type Token,
+  type TokenOf,
+} from './funds.ts';
 
 const WORST_FIRST = [
-  ...['contract_creation', 'undecoded_call', 'upgrade', 'new_owner', 'unlimited_allowance', 'role_change'],
-  ...['unknown_payee', 'unknown_effect', 'allowance', 'moves_funds'],
-] as const satisfies Warning['reason'][];
+  ...(['contract_creation', 'undecoded_call', 'upgrade', 'new_owner', 'unlimited_allowance', 'role_change'] as const),
+  ...(['unknown_payee', 'unknown_effect', 'allowance', 'moves_funds'] as const),
+];
+
+interface Warning {
+  readonly reason: (typeof WORST_FIRST)[number];
+  readonly message: string;
+}
+
 const MAX_PER_REASON = 10;
 /** The changes that the contract is asked about, with at most two reads each. */
 export const MAX_ROLE_CHANGES = 16;
@@ -30,7 +43,7 @@ export const roleChanges = (steps: readonly Step[]): Step[] =>
   steps.filter(({ effect, isOwn }) => isOwn && (effect === 'grant' || effect === 'revoke'));
 
 /** Returns the warnings with the worst first. */
-export function callWarnings(context: ViewContext, call: CallView, found: DecodedCall, facts: Facts): Warning[] {
+export function callWarnings(context: EffectContext, call: CallView, found: DecodedCall, facts: Facts): Warning[] {
   const warnings = [
     ...unreadable(call, found),
     ...fundsWarnings(context, call, found.steps, facts.tokenOf),
@@ -63,7 +76,7 @@ function unreadable({ to, codeHash }: CallView, { undecoded, steps }: DecodedCal
   return warnings;
 }
 
-function fundsWarnings(context: ViewContext, call: CallView, steps: readonly Step[], tokenOf: TokenOf): Warning[] {
+function fundsWarnings(context: EffectContext, call: CallView, steps: readonly Step[], tokenOf: TokenOf): Warning[] {
   const recipients = knownPayees(context) ? movementsOf(steps, tokenOf).flatMap(({ to }) => to ?? []) : [];
   const warnings = recipients
     .filter((to) => nameOf(context, to) === undefined)
@@ -80,7 +93,7 @@ function fundsWarnings(context: ViewContext, call: CallView, steps: readonly Ste
   return [...warnings, { reason: 'moves_funds', message }];
 }
 
-function stepWarning(context: ViewContext, step: Step, { tokenOf, roles }: Facts): Warning | undefined {
+function stepWarning(context: EffectContext, step: Step, { tokenOf, roles }: Facts): Warning | undefined {
   const { approved, role, account, newOwner, newAdmin, implementation } = step.arguments;
   const named = (address: string | undefined): string => partyText(context, address!);
   switch (step.effect) {
@@ -113,7 +126,7 @@ function stepWarning(context: ViewContext, step: Step, { tokenOf, roles }: Facts
   }
 }
 
-function allowanceWarning(context: ViewContext, step: Step, token: Token): Warning | undefined {
+function allowanceWarning(context: EffectContext, step: Step, token: Token): Warning | undefined {
   const { spender, amount } = step.arguments;
   // The standards of ERC-20 and ERC-721 share only this function.
   const mayBeId = step.name === 'approve' && step.arguments.token === undefined && token.counts === undefined;

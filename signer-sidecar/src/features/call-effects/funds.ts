@@ -3,8 +3,14 @@ import type { CallFunds } from '@quorum-operator/common/contracts/call.ts';
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { ZeroAddress } from 'ethers';
 import type { DecodedCall, Step } from '../../adapters/geth/decode-call.ts';
-import { payeeName } from '../payees/names.ts';
-import type { ViewContext } from './context.ts';
+import type { TokenUnits } from '../../adapters/geth/token-units.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { type PayeeContext, payeeName } from '../payees/names.ts';
+
+export interface EffectContext extends PayeeContext {
+  readonly accounts: Accounts;
+  readonly units: TokenUnits;
+}
 
 /** Amounts of further tokens are shown in base units. */
 const MAX_TOKENS = 8;
@@ -22,13 +28,17 @@ export interface Token {
 
 export type TokenOf = (step: Step) => Token;
 
+/** @param contract that of the outer call */
+export const tokenAddress = (step: Step, contract: string | undefined): string | undefined =>
+  step.arguments.token ?? (step.isOwn ? contract : undefined);
+
 /** Reads the tokens of the steps that have an amount. Never rejects. */
 export async function readTokens(
-  { units }: Pick<ViewContext, 'units'>,
+  { units }: Pick<EffectContext, 'units'>,
   contract: string | undefined,
   steps: readonly Step[],
 ): Promise<TokenOf> {
-  const addressOf = (step: Step): string | undefined => step.arguments.token ?? (step.isOwn ? contract : undefined);
+  const addressOf = (step: Step): string | undefined => tokenAddress(step, contract);
   const addresses = new Set(steps.flatMap((step) => (step.arguments.amount && addressOf(step)) || []));
   const read = async (address: string): Promise<Token> => {
     const [unit, isErc721] = await Promise.all([units.read(address), units.isErc721(address)]);
@@ -49,7 +59,7 @@ export function argumentText(step: Step, token: Token): string {
   return isUnlimited(step, token) ? 'practically unlimited' : formatAmount(BigInt(amount!), token.unit);
 }
 
-export function nameOf(context: ViewContext, address: string): string | undefined {
+export function nameOf(context: EffectContext, address: string): string | undefined {
   const account = context.accounts.known().find((each) => each.address === address);
   if (account !== undefined) return `own account ${account.name}`;
   const payee = payeeName(context, address);
@@ -57,7 +67,7 @@ export function nameOf(context: ViewContext, address: string): string | undefine
   return address === ZeroAddress ? 'the zero address' : undefined;
 }
 
-export const partyText = (context: ViewContext, address: string): string =>
+export const partyText = (context: EffectContext, address: string): string =>
   `${address} (${nameOf(context, address) ?? 'neither a payee nor an own account'})`;
 
 export interface Movement extends Pick<CallFunds, 'operation' | 'items'> {
@@ -85,7 +95,7 @@ const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((total, amoun
 
 /** Returns one total per operation and token. Funds of other holders are not added to the account's own. */
 export function fundsOf(
-  context: ViewContext,
+  context: EffectContext,
   account: string,
   { steps, undecoded }: DecodedCall,
   tokenOf: TokenOf,
