@@ -195,6 +195,7 @@ export function needsOf({ projects, named }: Selection): Need[] {
     { name: 'Prometheus', apt: 'prometheus', present: inPath('promtool'), titles: /promtool|Prometheus/ },
     { name: 'BusyBox', apt: 'busybox-static', present: inPath('busybox'), titles: /BusyBox/ },
     { name: 'catatonit', apt: 'catatonit', present: inPath('catatonit'), titles: /catatonit/ },
+    { name: 'strace', apt: 'strace', present: inPath('strace'), titles: /\bstrace\b/ },
     { name: 'curl', apt: 'curl', present: inPath('curl'), titles: /\bcurl\b/ },
     { name: 'jq', apt: 'jq', notQuick: true, present: inPath('jq'), titles: /\bjq\b/ },
     { name: 'envsubst', apt: 'gettext-base', present: inPath('envsubst'), titles: /envsubst/ },

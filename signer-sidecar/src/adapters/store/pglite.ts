@@ -1,5 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import type { PGlite } from '@electric-sql/pglite';
+import { openDurably } from './durable-directory.ts';
 import { writerName } from './fence.ts';
 import { NEWEST_MIGRATION } from './migrate.ts';
 
@@ -9,8 +10,12 @@ const WASM_FLAGS = ['--liftoff-only', '--no-wasm-tier-up', '--no-wasm-dynamic-ti
 /** PGlite allocates all buffers at once, 128 MB by default. The kernel caches the same files, in memory that it can reclaim. */
 const BUFFERS = 'shared_buffers=16MB';
 
+/** PGlite turns `fsync` off by default. */
+const FLUSHING = ['fsync=on', 'wal_sync_method=fsync'];
+const MEMORY = 'memory://';
+
 /**
- * Opens or creates an in-process Postgres that fits into a container's memory (docs/sizing.md).
+ * Opens or creates an in-process Postgres that fits into a container's memory (docs/sizing.md). A commit is on the disk when it returns.
  * @param directory folder of the files, or `memory://`
  * @param settings further Postgres settings, as `name=value`
  */
@@ -18,8 +23,11 @@ export async function openPglite(directory: string, settings: readonly string[] 
   for (const flag of WASM_FLAGS) setFlagsFromString(flag);
   const { PGlite } = await import('@electric-sql/pglite');
   const name = `application_name=${writerName(NEWEST_MIGRATION)}`;
-  return PGlite.create(directory, {
+  const all = [BUFFERS, name, ...(directory === MEMORY ? [] : FLUSHING), ...settings];
+  const options = {
     initDbStartParams: ['-c', BUFFERS],
-    startParams: [...PGlite.defaultStartParams, ...[BUFFERS, name, ...settings].flatMap((setting) => ['-c', setting])],
-  });
+    startParams: [...PGlite.defaultStartParams, ...all.flatMap((setting) => ['-c', setting])],
+  };
+  if (directory === MEMORY) return PGlite.create(directory, options);
+  return openDurably(directory, (fs) => PGlite.create(directory, { ...options, fs }));
 }

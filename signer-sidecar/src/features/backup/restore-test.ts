@@ -122,8 +122,8 @@ class RestoreTest {
   }
 }
 
-/** With these settings, Postgres skips the WAL for tables created in the transaction that fills them. */
-const SETTINGS = ['wal_level=minimal', 'max_wal_senders=0'];
+/** With these settings, Postgres skips the WAL for tables created in the transaction that fills them, and flushes no commit. */
+const SETTINGS = ['wal_level=minimal', 'max_wal_senders=0', 'fsync=off'];
 const DISK_FULL = '53100';
 
 /** Loads a dump into a temporary database. For a signer, also verifies the audit log in it. */
