@@ -1,6 +1,7 @@
 /** The fields of the gateway's responses that the commands read (docs/reference/signer-openapi.json). Amounts are in base units. */
 
 import type { CallView } from '@quorum-operator/common/contracts/call.ts';
+import type { FormerPayee } from '@quorum-operator/common/contracts/payee-fields.ts';
 import type { RequestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import type { Tally } from '@quorum-operator/common/contracts/tally.ts';
 export interface User {
@@ -43,6 +44,8 @@ export interface Parties {
 /** The fields that dry runs, transfers, approval requests and payments share. */
 export interface Terms extends Amount, Parties {
   readonly recipientName?: string | undefined;
+  readonly formerPayee?: FormerPayee | undefined;
+  readonly policyVersion?: string;
   readonly operation?: 'mint' | undefined;
   /** Set for a contract call, which has no recipient. */
   readonly call?: CallView;
@@ -153,7 +156,6 @@ export interface Payment extends Terms, Costs {
   readonly reference?: string;
   readonly approvalId?: string;
   readonly approvers?: readonly User[];
-  readonly policyVersion?: string;
   readonly signedOnly?: true;
   readonly settlement?: { readonly by: User; readonly at: string; readonly reason: string };
 }

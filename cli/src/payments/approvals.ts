@@ -1,9 +1,10 @@
 import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
+import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable, type ValuesOf } from '../base/command-line.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
-import type { GatewayClient } from '../gateway/client.ts';
+import { type GatewayClient, GatewayError } from '../gateway/client.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { limitOf, limitOption, readPages } from '../gateway/pages.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
@@ -119,26 +120,38 @@ function approve(values: Values, path: string, output: 'text' | 'json'): Promise
       .call<Approval | RestrictedApproval>('GET', path)
       .then((found) => review(found, values.yes));
     // reportOutcome reports a failed review.
-    const { file, call } = (await reviewed.catch(() => undefined)) ?? {};
+    const { file, call, policyVersion: reviewedVersion } = (await reviewed.catch(() => undefined)) ?? {};
+    const showAgain = async (error: unknown): Promise<never> => {
+      if (error instanceof GatewayError && error.reason === 'review_outdated')
+        process.stderr.write(`\nThe request now reads:\n${renderApproval(await gateway.call<Approval>('GET', path))}`);
+      throw error;
+    };
     if (file) {
       const paying = withProof(values, (proof) =>
         followFile(
-          (step) => accepting((accept) => postFile(gateway, `${path}/approve`, { wait: step, accept }, proof)),
+          (step) =>
+            accepting((accept) => postFile(gateway, `${path}/approve`, { wait: step, accept, reviewedVersion }, proof)),
           wait,
         ),
       );
-      return reportFile(paying, output);
+      return reportFile(paying.catch(showAgain), output);
     }
     const send = (proof: Record<string, string>): Promise<Transfer> =>
       accepting((accept) =>
         untilSettled(() =>
-          gateway.call<Transfer>('POST', `${path}/approve`, { wait, callHash: call?.hash, accept }, proof, wait),
+          gateway.call<Transfer>(
+            'POST',
+            `${path}/approve`,
+            { wait, callHash: call?.hash, accept, reviewedVersion },
+            proof,
+            wait,
+          ),
         ),
       );
-    return reportOutcome(
-      reviewed.then(() => withProof(values, send)),
-      { output, noun: call && 'call' },
-    );
+    return reportOutcome(reviewed.then(() => withProof(values, send)).catch(showAgain), {
+      output,
+      noun: call && 'call',
+    });
   });
 }
 
@@ -212,7 +225,7 @@ const approvalListing: Listing<Approval> = {
     state: ({ state, file }) => (file?.progress ? `${state}, ${file.progress.replace('_', ' ')}` : state),
     amount: (approval) =>
       approval.call?.funds ? `${amountOf(approval)} that ${totalsText(approval.call)}` : amountOf(approval),
-    recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
+    recipient: (approval) => withName(approval.recipient, payeeLabel(approval)),
     operation: ({ operation }) => operation,
     private_for: partiesOf,
     token: ({ token, call }) => (call ? undefined : token),

@@ -6,6 +6,7 @@ import type {
   RowResult,
 } from '@quorum-operator/common/contracts/payment-file.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
 import { printable } from '../base/printable.ts';
 import { ACCEPTED } from './amounts.ts';
 import { type Columns, renderList } from './rows.ts';
@@ -44,7 +45,7 @@ export function renderRows(rows: readonly Row[] = []): string {
     amount: ({ amountText }) => amountText,
     token: ({ token }) => (hasOneToken ? undefined : (token ?? 'native')),
     recipient: ({ recipient }) => recipient,
-    payee: ({ recipientName }) => recipientName,
+    payee: (row) => payeeLabel(row),
     reference: ({ reference }) => reference,
     received: ({ received }) => received && `${received} base units`,
     hash: ({ hash }) => hash,

@@ -87,7 +87,14 @@ export async function payFile(
     withProof(values, (proof) =>
       followFile(
         (wait, run = checked.run) =>
-          accepting((accept) => postFile(gateway, PATH, { ...body, token, accept, run, wait }, proof)),
+          accepting((accept) =>
+            postFile(
+              gateway,
+              PATH,
+              { ...body, token, accept, reviewedVersion: checked.policyVersion, run, wait },
+              proof,
+            ),
+          ),
         body.wait,
       ),
     ),

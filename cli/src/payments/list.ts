@@ -1,5 +1,6 @@
 import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
 import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
+import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { timeRange } from '../base/durations.ts';
@@ -29,7 +30,8 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     '--approver <SUBJECT>': 'Select payments that this user approved. Your own subject needs no --all',
     '--account <ACCOUNT>': 'Select payments from this account, by name or address',
     '--token <ADDRESS>': "Select payments of this ERC-20 contract, or native for the chain's coin",
-    '--recipient <RECIPIENT>': 'Select payments to this address or payee',
+    '--recipient <RECIPIENT>': 'Select payments to this address, or to this payee at any address that it has had',
+    '--search <TEXT>': "Select payments with this text in their reference or their payee's name, in any letter case",
     '--reference <TEXT>': 'Select payments with this reference, or one that looks the same',
     '--amount <N>': 'Select payments of exactly this amount',
     '--min-amount <N>': 'Select payments of at least this amount',
@@ -50,6 +52,7 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     'account',
     'token',
     'recipient',
+    'search',
     'reference',
     'amount',
     'units',
@@ -58,11 +61,11 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     'state',
   ],
   async run(values) {
-    const { user, approver, account, token, recipient, reference, state, since, until } = values;
+    const { user, approver, account, token, recipient, search, reference, state, since, until } = values;
     const filters = {
       payments: 'true',
       all: String(values.all || user !== undefined),
-      ...{ user, approver, account, token, recipient, reference, state },
+      ...{ user, approver, account, token, recipient, search, reference, state },
       operation: values.operation,
       ...(await amountFilters(values)),
       policyVersion: values['policy-version'],
@@ -133,7 +136,7 @@ export const paymentListing: Listing<Payment> = {
     ...peopleText,
     settled_by: ({ settlement }) => settlement && personText(settlement.by),
     amount: amountOf,
-    recipient: ({ recipient, recipientName }) => withName(recipient, recipientName),
+    recipient: (payment) => withName(payment.recipient, payeeLabel(payment)),
     received: ({ token, amount, received, receivedText }) =>
       received === amount ? undefined : amountOf({ token, amount: received, amountText: receivedText }),
     operation: ({ operation }) => operation,

@@ -112,7 +112,8 @@ Permissions: access to the gateway (docs/gateway-access.md). The JWT needs the s
     }
     const send = async (gateway: GatewayClient): Promise<Transfer> => {
       const reviewed = await reviewBeforePaying(values, gateway, body, key, accepting);
-      const transfer = await sendOnce(values, gateway, PATH, body, key, accepting);
+      const shown = { ...body, reviewedVersion: reviewed?.policyVersion };
+      const transfer = await sendOnce(values, gateway, PATH, shown, key, accepting);
       if (!reviewed) process.stderr.write(renderWarnings(transfer.warnings));
       return transfer;
     };
@@ -126,7 +127,7 @@ const renderTerms = (result: DryRun): string =>
 
 /**
  * Settles the doubts and prints the warnings of a dry run, if a person or --fail-on-warning can still stop the payment.
- * @returns whether the dry run took place
+ * @returns undefined if no dry run took place
  */
 async function reviewBeforePaying(
   values: ValuesOf<typeof options>,
@@ -134,19 +135,19 @@ async function reviewBeforePaying(
   body: object,
   key: RequestKey,
   accepting: Accepting,
-): Promise<boolean> {
+): Promise<DryRun | undefined> {
   const strict = values['fail-on-warning'];
-  if (!strict && !process.stdin.isTTY) return false;
+  if (!strict && !process.stdin.isTTY) return undefined;
   const result = await accepting((accept) =>
     dryRun(gateway, PATH, { ...body, accept }, key).catch((error: unknown) => {
       // The payment reports its own error, and a repeated one can succeed although its dry run fails.
       if (strict || !(error instanceof GatewayError)) throw error;
     }),
   );
-  if (!result) return false;
+  if (!result) return undefined;
   process.stderr.write(renderWarnings(result.warnings));
   if (strict) refuseWarnings(result);
-  return true;
+  return result;
 }
 
 function refuseWarnings({ warnings }: DryRun): void {

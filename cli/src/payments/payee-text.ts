@@ -1,4 +1,5 @@
 import type { PayeeEdit, PayeeList, PayeeProposal, PayeeReview } from '@quorum-operator/common/contracts/payees.ts';
+import { WAITING_ADVICE, waitingText } from '@quorum-operator/common/formats/former-payee.ts';
 import { type EditKind, kindOf } from '@quorum-operator/common/formats/payee-edits.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { printable } from '../base/printable.ts';
@@ -14,12 +15,21 @@ const linesText = (lines: readonly string[]): string => lines.map((line) => `${p
 /** The name is last, so that it cannot imitate another part of the line. */
 const editLine = (edit: PayeeEdit): string => `  ${EDIT_TEXTS[kindOf(edit)](edit)}  ${edit.name}`;
 
+export const waitingLines = (waiting: PayeeReview['waitingPayments']): string[] =>
+  waiting === undefined
+    ? []
+    : [
+        `Warning: payments wait for approval. ${WAITING_ADVICE}`,
+        ...waiting.map((each) => `  ${each.approvalId}  ${waitingText(each)}`),
+      ];
+
 /** Changed addresses are last, so that a long file does not push them off the screen. */
-export function renderReview({ edits, unchanged }: PayeeReview): string {
+export function renderReview({ edits, unchanged, waitingPayments }: PayeeReview): string {
   const { changed = [], removed = [], added = [] } = Object.groupBy(edits, kindOf);
   return linesText([
     ...[...added, ...removed, ...changed].map(editLine),
     `New payees: ${added.length}. Removals: ${removed.length}. Changed addresses: ${changed.length}. Unchanged: ${unchanged}.`,
+    ...waitingLines(waitingPayments),
   ]);
 }
 

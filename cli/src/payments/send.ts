@@ -6,6 +6,7 @@ import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Accepting } from '@quorum-operator/common/contracts/acceptance.ts';
 import { FINAL_REASONS, IDEMPOTENCY_KEY } from '@quorum-operator/common/contracts/payment-status.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
 import type { ValuesOf } from '../base/command-line.ts';
 import { wholeSeconds } from '../base/durations.ts';
 import { printable, printableJson } from '../base/printable.ts';
@@ -158,7 +159,7 @@ export async function reportOutcome(
 /** Returns the amount, token, recipient and parties as a part of a sentence. */
 export function describeTerms(terms: Terms & { readonly receiver?: string }): string {
   const parties = partiesOf(terms);
-  const to = withName(terms.receiver, terms.recipientName) ?? 'an unrecorded recipient';
+  const to = withName(terms.receiver, payeeLabel(terms)) ?? 'an unrecorded recipient';
   return `${withToken(amountOf(terms)!, terms.token)} to ${to}${parties ? ` (private for ${parties})` : ''}`;
 }
 

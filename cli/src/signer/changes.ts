@@ -9,6 +9,7 @@ import { limitOf, readPages } from '../gateway/pages.ts';
 import { withProof, withProofIfNeeded } from '../gateway/proof.ts';
 import type { User } from '../gateway/responses.ts';
 import { confirm as ask } from '../payments/confirm.ts';
+import { waitingLines } from '../payments/payee-text.ts';
 import { type Run, sourceOf } from './options.ts';
 
 export const changeCommands: Record<string, (run: Run) => Promise<void>> = {
@@ -48,6 +49,7 @@ function linesOf({ values }: Run, change: ChangeView): string[] {
     stateLine(change),
     summary,
     ...groups,
+    ...waitingLines(change.waitingPayments),
     ...(warnings.length > 0 ? [`Warnings above: ${warnings.length}. The worst is: ${change.groups[0]!.title}.`] : []),
     `Requested at ${requestedAt} by ${requesterText(change)}.`,
     ...confirmations.map((each) => `Confirmed by ${personText(each)}.`),

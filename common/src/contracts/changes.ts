@@ -25,6 +25,23 @@ export const quorumRecord = z.object({
 });
 export type QuorumRecord = z.output<typeof quorumRecord>;
 
+export const MAX_WAITING_PAYMENTS = 100;
+
+const waitingPayment = z
+  .strictObject({
+    approvalId: z.uuid(),
+    recipient: z.string(),
+    recipientName: z.string(),
+    count: z.int().meta({ description: "The number of a file's rows, or 1." }),
+    amountText: z
+      .string()
+      .optional()
+      .meta({ description: 'Absent for a call, and unless the caller made the request or reads all payments.' }),
+    reference: z.string().optional(),
+  })
+  .meta({ id: 'WaitingPayment' });
+export type WaitingPayment = z.output<typeof waitingPayment>;
+
 export const change = z
   .strictObject({
     id: z.uuid(),
@@ -37,6 +54,12 @@ export const change = z
     warnings: z
       .array(z.strictObject({ reason: z.string(), message: z.string() }))
       .meta({ description: 'All that speaks against the change, worst first. They also begin `description`.' }),
+    waitingPayments: z
+      .array(waitingPayment)
+      .optional()
+      .meta({
+        description: `The oldest ${MAX_WAITING_PAYMENTS} approval requests that now wait to pay an address which the change takes from its payee.`,
+      }),
     description: z.array(z.string()).meta({ description: 'All that the change does, for people. It never changes.' }),
     groups: z
       .array(z.strictObject({ title: z.string(), count: z.int() }))

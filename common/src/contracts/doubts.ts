@@ -7,6 +7,8 @@ export const DOUBT_REASONS = [
   'own_account',
   'retired_account',
   'payee_changed',
+  'former_address',
+  'similar_address',
   'similar_reference',
   'unrecorded_debit',
   'repeated_request',

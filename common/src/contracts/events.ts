@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { actor } from './actor.ts';
 import { callView } from './call.ts';
-import { payeeNameField } from './payees.ts';
+import { payeeNameField } from './payee-fields.ts';
 import { fileOutcome, fileTotal, requestedFile } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
 

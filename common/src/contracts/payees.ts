@@ -1,11 +1,6 @@
 import { z } from 'zod';
 import { change } from './changes.ts';
 
-export const payeeNameField = z
-  .string()
-  .optional()
-  .meta({ description: 'The name that the list of payees now gives the address. Show the address too.' });
-
 const payee = z.strictObject({ name: z.string(), address: z.string() });
 
 export const payeeList = z
@@ -75,6 +70,7 @@ export const payeeReview = z
     edits: z.array(payeeEdit),
     unchanged: z.int().meta({ description: 'The number of entries that are payees already.' }),
     warnings: change.shape.warnings.meta({ description: 'Reasons to check an address with the payee.' }),
+    waitingPayments: change.shape.waitingPayments,
     proposal: payeeProposal.optional().meta({ description: 'Absent after a dry run, and if there are no edits.' }),
   })
   .meta({ id: 'PayeeReview' });

@@ -1,6 +1,7 @@
 /** The responses for a payment file. Amounts are decimal strings in base units, and addresses are in lower case. */
 import { z } from 'zod';
 import { acceptedField } from './doubts.ts';
+import { recipientFields, shownVersionField } from './payee-fields.ts';
 
 export { MAX_FILE_BYTES } from './payment-file-size.ts';
 
@@ -29,7 +30,7 @@ export type FileProblem = z.output<typeof fileProblem>;
 const fileRow = z.strictObject({
   line: z.int().meta({ description: 'The line in `file`, or the position in `rows`, counted from 1.' }),
   recipient: term,
-  recipientName: z.string().optional(),
+  ...recipientFields,
   token,
   amount: term,
   amountText: z.string(),
@@ -95,6 +96,7 @@ export const paymentFile = z
     }),
     dryRun: z.literal(true).optional(),
     run: z.string().meta({ description: 'Send this with the next request, to continue with exactly these rows.' }),
+    policyVersion: shownVersionField,
     account: z.string(),
     ...summary,
     unpaid: z.array(fileTotal).meta({ description: 'The total of the unpaid rows, per token.' }),

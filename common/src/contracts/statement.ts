@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { actor } from './actor.ts';
-import { payeeNameField } from './payees.ts';
+import { payeeNameField } from './payee-fields.ts';
 
 const described = (description: string): z.ZodString => z.string().meta({ description });
 

@@ -41,9 +41,13 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
 
   let version = 0;
   /** Opts in, and waits until the gateway has loaded the edit. */
-  async function declare({ onlyPayees = false, others = [] as object[] } = {}): Promise<void> {
+  async function declare({
+    onlyPayees = false,
+    others = [] as object[],
+    approval = undefined as object | undefined,
+  } = {}): Promise<void> {
     const name = `suppliers-${++version}`;
-    const tokens = [{ address: bank.token, confirmedPayees: onlyPayees || undefined }];
+    const tokens = [{ address: bank.token, confirmedPayees: onlyPayees || undefined, approval }];
     const policies = [policy.parse({ name, roles: ['payer', 'admin'], tokens })];
     writeFileSync(bank.pki.file(PAYEES_FILE), JSON.stringify([entry(ACME), ...others]));
     writeFileSync(bank.pki.file('policies.json'), policiesDocument(policies, { selfServicePayees: true }));
@@ -249,6 +253,57 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
       await tab.sees('Not in effect yet', ACME);
       expect((await buttons(tab)).filter((name) => !/^(Show |Next$)/.test(name))).toEqual(['Download all as CSV']);
     }
+  });
+
+  test('shows a review again after its payee has moved, and finds the payments of both addresses', async () => {
+    await declare({ approval: { above: String(parseEther('10000')), count: 1, roles: ['approver'] } });
+    const name = 'Supplier 7';
+    const move = (seed: string) => add(entry(name, seed));
+    await move('first');
+    const received = await Promise.all(['first', 'second', 'third'].map(bank.watch));
+    const transfer = { receiver: name, token: bank.token, amountUnits: 'token' };
+    await signed('paula', '/v1/transfers', { ...transfer, amount: '48250', reference: 'seven/4711' });
+    const [payer, approver] = [await visit('paula', 'pay'), await visit('anna', 'approvals')];
+    await payer.submit({ Payee: name, Amount: '5', Reference: 'seven/4712' });
+    await payer.sees(addressOf('first'));
+    await approver.press('seven/4711');
+    await approver.press('Approve and pay');
+
+    await signed('paula', '/v1/payee-proposals', { payees: [entry(name, 'second')] });
+    const administrator = await visit('adele', `changes/${(await newest()).id}`);
+    await administrator.sees('Payments wait for approval', '48,250.00 EURT');
+    await administrator.audit('change-waiting-payments');
+    await confirmNewest();
+
+    await approver.submit({ 'Signing password': PASSWORD });
+    await approver.sees('has changed since the review', `Former address of ${name}`, addressOf('second'));
+    await approver.audit('approval-former-address');
+    await approver.page.goto(`${bank.url}#/approvals`);
+    await approver.sees("Pays a payee's former address");
+    await approver.audit('approvals-former-address');
+
+    await payer.pressAndSign('Pay 5.00 EURT');
+    await payer.sees('Review this again', `${name} ${addressOf('second')}`);
+    await payer.audit('pay-review-again');
+    await payer.press('Pay 5.00 EURT');
+    await payer.sees('Paid');
+
+    await payer.press('Pay a file');
+    await payer.upload(`${name};6;seven/4713`);
+    await payer.sees('Review file');
+    await move('third');
+    await payer.press('Pay 1 row');
+    await payer.acceptDoubt();
+    await payer.sees('Review this again', addressOf('third'));
+    await payer.audit('file-review-again');
+    await payer.press('Pay 1 row');
+    await payer.sees('Every row is paid');
+    expect(await Promise.all(received.map((read) => read()))).toEqual(['0', '5', '6'].map((each) => parseEther(each)));
+
+    await payer.press('History');
+    await payer.submit({ 'Reference, payee or address': 'supplier 7' });
+    await payer.sees(`${name} ${addressOf('second')}`, `${name} ${addressOf('third')}`);
+    await payer.audit('history-search');
   });
 
   test('with the quorum, lets the proposer give one of the two confirmations of a removal', async () => {

@@ -29,6 +29,8 @@ export interface Caller extends Checkable {
   isKeyGenerated?: boolean | undefined;
   /** The reasons of the doubts that the request accepts. */
   accept?: readonly DoubtReason[] | undefined;
+  /** The policy version whose payees the user was shown. */
+  reviewedVersion?: string | undefined;
   access?: AccessProof | undefined;
   /** Set while an approved request is signed: the user whose session unlocks the account instead of the requester's. */
   approver?: Caller | undefined;

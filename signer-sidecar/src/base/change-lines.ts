@@ -12,6 +12,8 @@ const WARNINGS = {
   unconfirmed_edit: 'Unconfirmed configuration',
   unlimited_access: 'Access without a limit or approval',
   payee_conflict: "Payees in both spec.payees and the organization's list",
+  mistaken_payee: 'Payees at an unusual address',
+  similar_address: 'Addresses that resemble another',
   payee_changed: 'Payees with another address or name',
   issuer_changed: 'Changes to sign-in',
   account_changed: 'Changes to accounts',

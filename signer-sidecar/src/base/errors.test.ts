@@ -223,6 +223,7 @@ const rows: Row[] = [
   ['notUnconfirmed', errors.notUnconfirmed('moved'), -32000, 409, 409, 'not_unconfirmed', false],
   ['notMoved', errors.notMoved({}), -32000, 422, 422, 'not_moved', false],
   ['notAContract', errors.notAContract('0x00'), -32602, 422, 422, 'not_a_contract', false],
+  ['reviewOutdated', errors.reviewOutdated('a change'), -32000, 409, 409, 'review_outdated', false],
   ['callNotShown', errors.callNotShown(), -32000, 409, 409, 'call_not_shown', false],
   ['notAToken', errors.notAToken('0x00', 'balanceOf'), -32602, 422, 422, 'not_a_token', false],
   [

@@ -4,7 +4,6 @@ import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-co
 import type { PolicyFileStatus, SignerState, SignerStatus } from '@quorum-operator/common/contracts/status.ts';
 import { closedAccounts } from '@quorum-operator/common/policies/access.ts';
 import type { Logger } from 'pino';
-import type { Queries } from '../adapters/store/store.ts';
 import { policiesNotLoaded } from '../base/errors.ts';
 import type { Metrics } from '../base/metrics.ts';
 import { Enforcement } from '../features/changes/enforcement.ts';
@@ -58,7 +57,7 @@ export class GatewayConfiguration {
       units,
       awaitRestored: () => freezes.awaitRestored(),
       gasHasPrice: () => this.#file.snapshot()?.minGasPrice !== undefined,
-      formerPayees: async (queries: Queries) => (await policies?.history.payees.declarations(queries)) ?? [],
+      statementTokens: () => this.#file.snapshot()?.statementTokens ?? [],
     };
     const watch = new ChangeWatch(context, enforcement, log);
     const keys = accounts.all().map(({ name, address, succeeds, retired, usedElsewhere }) => ({

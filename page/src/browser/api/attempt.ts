@@ -24,7 +24,7 @@ export async function sendAttempt(api: Api, store: TabStore<Attempt>, attempt: A
   const { account, receiver, token, amount, reference, sendReference, privateFor, privateFrom } = attempt.terms;
   const terms = { account, receiver, token, amount, reference, sendReference, privateFor, privateFrom };
   const { idempotencyKey, accept } = attempt;
-  const body = { ...terms, accept, keyGenerated: true, wait: 5 };
+  const body = { ...terms, accept, reviewedVersion: attempt.terms.policyVersion, keyGenerated: true, wait: 5 };
   await api.unlock();
   const isRepeated = store.read() !== undefined;
   // The user may have dismissed this attempt and started another while its response was under way.

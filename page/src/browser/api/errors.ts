@@ -22,6 +22,8 @@ export class CancelledError extends Error {}
 export const problemOf = (error: unknown): Problem | undefined =>
   error instanceof GatewayError ? error.problem : undefined;
 
+export const isOutdated = (error: unknown): boolean => problemOf(error)?.reason === 'review_outdated';
+
 /** Whether a request that failed with this error may have been executed. */
 export function isInDoubt(error: unknown): boolean {
   return !(error instanceof CancelledError) && (problemOf(error)?.status ?? 500) >= 500;

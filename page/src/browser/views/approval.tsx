@@ -128,7 +128,7 @@ function Decision({ request, reload }: Props): VNode {
     return acceptingAfter()((accept) =>
       api.call('post', '/v1/approvals/{id}/approve', {
         params: { id },
-        body: { wait: 0, callHash: call?.hash, accept },
+        body: { wait: 0, callHash: call?.hash, accept, reviewedVersion: request.policyVersion },
         signs: true,
       }),
     ).finally(reload);

@@ -9,7 +9,7 @@ import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, counted, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts } from '../ui/wording.ts';
 import { callAmounts, callTitle, WorstWarning } from './call.tsx';
-import { ACCEPTED_DOUBT } from './terms.tsx';
+import { ACCEPTED_DOUBT, Payee } from './terms.tsx';
 
 const CLOSED = {
   signed: ['good', 'Approved'],
@@ -40,6 +40,13 @@ export function ApprovalBadge({ state, approvers, required, blocked, file }: Sch
   );
 }
 
+const NOTES = {
+  rejected_before: 'A similar request was rejected',
+  former_address: "Pays a payee's former address",
+  similar_address: "An address resembles a payee's",
+  payee_changed: "A payee's address has changed",
+};
+
 const COLUMNS: Columns<Schemas['Approval']> = {
   Reference: ({ id, file, call, reference, erased }) => (
     <a href={`#/approvals/${id}`}>
@@ -62,10 +69,11 @@ const COLUMNS: Columns<Schemas['Approval']> = {
       </small>
     </>
   ),
-  Payee: ({ file, call, recipient, recipientName }) => {
+  Payee: (request) => {
+    const { file, call } = request;
     if (call) return call.to ? <Address of={call.to} name={`Contract ${call.toName ?? ''}`} /> : 'New contract';
     if (file) return counted(file.count, 'payment');
-    return recipient ? <Address of={recipient} name={recipientName} /> : 'Not recorded';
+    return <Payee {...request} />;
   },
   Amount: (request) =>
     request.call
@@ -80,11 +88,9 @@ const COLUMNS: Columns<Schemas['Approval']> = {
     <>
       <ApprovalBadge {...request} />
       {request.call && <WorstWarning of={request.warnings} />}
-      {request.warnings?.some(({ reason }) => reason === 'rejected_before') && (
-        <small>A similar request was rejected</small>
-      )}
-      {request.warnings?.some(({ reason }) => reason === 'payee_changed') && (
-        <small>A payee's address has changed</small>
+      {Object.entries(NOTES).map(
+        ([reason, note]) =>
+          request.warnings?.some((each) => each.reason === reason) && <small key={reason}>{note}</small>,
       )}
       {request.warnings?.some(({ accepted }) => accepted) && <small>{ACCEPTED_DOUBT}</small>}
       {request.file?.progress && request.file.progress !== 'paid' && (

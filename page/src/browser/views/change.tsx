@@ -9,6 +9,7 @@ import { replaceView } from '../ui/navigation.ts';
 import { Closure, counted, isSamePerson, Person, Text, Time, timeText } from '../ui/text.tsx';
 import { type ChangeView, Requester, TITLES, withPlainAmounts } from './changes.tsx';
 import { FinishInvitation, InvitationOutcome, InvitationStep, type Invited, isReadyToFinish } from './invite.tsx';
+import { WaitingPayments } from './payee-edits.tsx';
 
 const STATES: Record<ChangeView['state'], [Tone, string]> = {
   pending: ['note', 'Not in effect yet'],
@@ -78,6 +79,7 @@ function Details(change: ChangeView): VNode {
             <Lines {...group} />
           </Notice>
         ))}
+      <WaitingPayments of={change.waitingPayments} />
       <section class="card stack">
         <h2>
           <Text of={withPlainAmounts(summary)} />

@@ -5,11 +5,11 @@ import type { Schemas } from '../api/types.ts';
 import { Input } from '../ui/form.tsx';
 import { Badge, Facts, Notice } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
-import { Address, amountOf, counted, Figure, Text } from '../ui/text.tsx';
+import { amountOf, counted, Figure, Text } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
 import { FileProblems, type PaymentFile } from './file-parts.tsx';
 import { inUnitOf, type PayeeTotal, payeeTotals, type Row } from './file-totals.ts';
-import { ACCEPTED_DOUBT, Token } from './terms.tsx';
+import { ACCEPTED_DOUBT, Payee, Token } from './terms.tsx';
 
 interface Props {
   readonly name?: string;
@@ -28,8 +28,7 @@ export function FileReview({ name, totals, rows = [], warnings = [], more, withS
   const warned = rows.filter(({ line }) => byLine.get(line)!.length > 0);
   const payees = useMemo(() => payeeTotals(rows), [rows]);
   const terms: Columns<PayeeTotal | Row> = {
-    Payee: ({ recipient, recipientName }) =>
-      recipient ? <Address of={recipient} name={recipientName} /> : 'Not recorded',
+    Payee: (row) => <Payee {...row} />,
     ...(totals.length > 1 && { Token: ({ token }) => <Token of={token} /> }),
   };
   const columns = rowColumns(terms, withState);
@@ -72,9 +71,9 @@ const ROWS_PER_PAGE = 20;
 function AllRows({ columns, rows }: { columns: Columns<Row>; rows: readonly Row[] }): VNode {
   const [wanted, setWanted] = useState('');
   const found = rows.filter(
-    ({ line, reference, recipient, recipientName }) =>
+    ({ line, reference, recipient, recipientName, formerPayee }) =>
       String(line) === wanted ||
-      [reference, recipient, recipientName].some((text) => text?.toLowerCase().includes(wanted)),
+      [reference, recipient, recipientName ?? formerPayee?.name].some((text) => text?.toLowerCase().includes(wanted)),
   );
   return (
     <>

@@ -3,7 +3,7 @@ import type { Schemas } from '../api/types.ts';
 
 export type Row = NonNullable<Schemas['RequestedFile']['rows']>[number] & { received?: string };
 type Amount = Pick<Row, 'token' | 'amount' | 'amountText'>;
-export type PayeeTotal = Amount & Pick<Row, 'recipient' | 'recipientName'> & { count: number };
+export type PayeeTotal = Amount & Pick<Row, 'recipient' | 'recipientName' | 'formerPayee'> & { count: number };
 
 /** Writes another amount in the unit that the gateway used for a row, whose amount is never zero. */
 export function inUnitOf({ token, amount: given = '', amountText }: Amount, amount: bigint): Amount {
@@ -27,6 +27,7 @@ export function payeeTotals(rows: readonly Row[]): PayeeTotal[] {
       ...inUnitOf(row, sum),
       recipient: row.recipient,
       recipientName: row.recipientName,
+      formerPayee: row.formerPayee,
       count,
     }));
 }

@@ -3,7 +3,7 @@ import type { Accepting } from '@quorum-operator/common/contracts/acceptance.ts'
 import type { DecimalMark } from '@quorum-operator/common/formats/decimal-mark.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { problemOf } from '../api/errors.ts';
+import { isOutdated, problemOf } from '../api/errors.ts';
 import { type TabStore, tabStore } from '../api/tab-store.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
@@ -18,7 +18,7 @@ import { FileFailure, FileProblems, FileResult, type PaymentFile, useFileRun } f
 import { FileReview } from './file-review.tsx';
 import { PayeeOffer, unknownRecipients } from './payee-offer.tsx';
 import { SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
-import { NeedsApproval, sourceFacts } from './terms.tsx';
+import { NeedsApproval, ReviewAgain, sourceFacts } from './terms.tsx';
 
 interface Checked {
   readonly name: string;
@@ -27,6 +27,10 @@ interface Checked {
   readonly dryRun: PaymentFile;
   /** Remembers the doubts that the user accepted for the dry run. */
   readonly accepting: Accepting;
+  /** Repeats the dry run of the same bytes. */
+  again(refusal: unknown): Promise<void>;
+  /** Why the previous review was refused. */
+  readonly refusal: unknown;
 }
 
 /** Holds the name of a file while it is being paid. */
@@ -39,28 +43,32 @@ export function PayFile(): VNode {
   const [errors, setErrors] = useState<Schemas['FileProblem'][]>();
   const interrupted = openFile(app.me).read();
   const check = async (fields: Fields, form: FormData): Promise<void> => {
-    setErrors(undefined);
     const file = form.get('file') as File;
     const body = {
       ...sourceOf(fields),
       decimalMark: fields.decimalMark as DecimalMark | undefined,
       file: await base64Of(file),
     };
+    await review(file.name, body);
+  };
+  const review = async (name: string, body: Checked['body'], refusal?: unknown): Promise<void> => {
+    setErrors(undefined);
     const accepting = acceptingAfter();
     try {
       const dryRun = await accepting((accept) =>
         app.api.call('post', '/v1/payment-files', { body: { ...body, accept, dryRun: true } }),
       );
-      if (file.name === interrupted) openFile(app.me).clear();
-      setChecked({ name: file.name, body, dryRun, accepting });
+      if (name === interrupted || refusal) openFile(app.me).clear();
+      setChecked({ name, body, dryRun, accepting, refusal, again: (error) => review(name, body, error) });
     } catch (error) {
+      setChecked(undefined);
       if (!problemOf(error)?.errors?.length) throw error;
       setErrors(problemOf(error)!.errors);
     }
   };
   return (
     <>
-      {checked && <Confirmation {...checked} onBack={() => setChecked(undefined)} />}
+      {checked && <Confirmation key={checked.dryRun.run} {...checked} onBack={() => setChecked(undefined)} />}
       <div class="stack narrow" hidden={checked !== undefined}>
         {!checked && <Heading title="Pay a file" />}
         {interrupted && (
@@ -104,7 +112,10 @@ function DecimalMarkField(): VNode {
   );
 }
 
-function Confirmation({ name, body, dryRun, accepting, onBack }: Checked & { onBack(): void }): VNode {
+const hasChanged = (error: unknown): boolean =>
+  isOutdated(error) || problemOf(error)?.errors?.[0]?.reason === 'file_changed';
+
+function Confirmation({ name, body, dryRun, accepting, again, refusal, onBack }: Checked & { onBack(): void }): VNode {
   const { api, me, can } = useApp();
   const { busy, error, run } = useAction();
   const { result, dialog, drive } = useFileRun();
@@ -119,7 +130,14 @@ function Confirmation({ name, body, dryRun, accepting, onBack }: Checked & { onB
     const { state, approval, unattended } = await drive((last = dryRun) =>
       accepting((accept) =>
         api.call('post', '/v1/payment-files', {
-          body: { ...body, accept, fileName: printable(name), run: last.run, wait: 5 },
+          body: {
+            ...body,
+            accept,
+            fileName: printable(name),
+            reviewedVersion: dryRun.policyVersion,
+            run: last.run,
+            wait: 5,
+          },
           signs: true,
         }),
       ),
@@ -140,6 +158,7 @@ function Confirmation({ name, body, dryRun, accepting, onBack }: Checked & { onB
     <>
       {/* The end of a run scrolls to the top, where its outcome is. */}
       <Heading key={isSent && !busy} title={isSent ? 'Payment file' : 'Review file'} />
+      {!isSent && <ReviewAgain after={refusal} />}
       {result && <FileResult {...result} />}
       {isSent && !busy && !result && (
         <Notice tone="warn" title="Outcome unknown">
@@ -156,7 +175,13 @@ function Confirmation({ name, body, dryRun, accepting, onBack }: Checked & { onB
       />
       <div class="actions decision">
         {due > 0 && (!result || result.state === 'paying') && (
-          <Button kind="primary" busy={busy} onClick={() => run(pay)}>
+          <Button
+            kind="primary"
+            busy={busy}
+            onClick={() =>
+              run(() => pay().catch((error) => (hasChanged(error) ? again(error) : Promise.reject(error))))
+            }
+          >
             {label}
           </Button>
         )}

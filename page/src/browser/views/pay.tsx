@@ -2,7 +2,7 @@ import { twoReadings } from '@quorum-operator/common/formats/decimal-mark.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { type Accepted, type Attempt, openAttempt, sendAttempt } from '../api/attempt.ts';
-import { problemOf } from '../api/errors.ts';
+import { isOutdated, problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
@@ -14,19 +14,24 @@ import { sentences } from '../ui/wording.ts';
 import { acceptingAfter } from './doubts.tsx';
 import { explainProposedName, PayeeOffer, warnsOfUnknownPayee } from './payee-offer.tsx';
 import { type Assets, PayeeField, SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
-import { limitFacts, NeedsApproval, Terms, Warnings } from './terms.tsx';
+import { limitFacts, NeedsApproval, ReviewAgain, Terms, Warnings } from './terms.tsx';
 
-type Checked = Omit<Attempt, 'idempotencyKey'>;
+interface Checked extends Omit<Attempt, 'idempotencyKey'> {
+  /** Repeats the dry run of what the user typed. Absent after a reload. */
+  again?(refusal: unknown): Promise<void>;
+  /** Why the previous review was refused. */
+  readonly refusal?: unknown;
+}
 
 export function Pay(): VNode {
   const app = useApp();
-  const [attempt, setAttempt] = useState(openAttempt(app.me).read);
+  const [attempt, setAttempt] = useState<(Attempt & Checked) | undefined>(openAttempt(app.me).read);
   const assets = useAssets();
   const review = (checked: Checked): void => setAttempt({ ...checked, idempotencyKey: crypto.randomUUID() });
   return (
     <div class="stack narrow">
       {attempt ? (
-        <Confirmation attempt={attempt} onBack={() => setAttempt(undefined)} />
+        <Confirmation key={attempt.idempotencyKey} attempt={attempt} onBack={() => setAttempt(undefined)} />
       ) : (
         <Heading title="New payment" />
       )}
@@ -41,7 +46,7 @@ export function Pay(): VNode {
 
 function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(checked: Checked): void }): VNode {
   const { api } = useApp();
-  const check = async (fields: Fields): Promise<void> => {
+  const check = async (fields: Fields, refusal?: unknown): Promise<void> => {
     const both = twoReadings(fields.amount!);
     if (both) throw new Error(`The amount can be ${both.point} or ${both.comma}. Write one of these.`);
     const { token, ...source } = sourceOf(fields);
@@ -62,12 +67,17 @@ function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(checked:
       body.accept = accept;
       return api.call('post', '/v1/transfers', { body });
     }).catch((error: unknown) => explainProposedName(api, body.receiver, error));
-    onChecked({ terms: terms as Schemas['DryRun'], accept: body.accept });
+    onChecked({
+      terms: terms as Schemas['DryRun'],
+      accept: body.accept,
+      refusal,
+      again: (error) => check(fields, error),
+    });
   };
   return (
-    <Form submit="Review payment" onSubmit={check}>
+    <Form submit="Review payment" onSubmit={(fields) => check(fields)}>
       <SourceFields assets={assets} paying />
-      <PayeeField required hint="A payee's name, or an address." />
+      <PayeeField />
       <Input label="Amount" name="amount" inputMode="decimal" required />
       <Input
         label="Reference"
@@ -82,7 +92,13 @@ function PaymentForm({ assets, onChecked }: { assets: Assets; onChecked(checked:
 
 const ACCEPTED = { mined: 'Paid', sent: 'Sent, but not confirmed yet', awaiting_approval: 'Waiting for approval' };
 
-function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void }): VNode {
+function Confirmation({
+  attempt: { again, refusal, ...attempt },
+  onBack,
+}: {
+  attempt: Attempt & Checked;
+  onBack(): void;
+}): VNode {
   const { api, me, can } = useApp();
   const { terms } = attempt;
   const store = openAttempt(me);
@@ -97,6 +113,13 @@ function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void })
     if (can.payments) replaceView(`${result.state === 'awaiting_approval' ? 'approvals' : 'payments'}/${result.id}`);
     else setAccepted(result);
   };
+  // If the new dry run fails, as for a removed payee, the first refusal explains more.
+  const sendOrReview = (): Promise<void> =>
+    send().catch((error: unknown) =>
+      isOutdated(error) && again && !store.read()
+        ? again(error).catch(() => Promise.reject(error))
+        : Promise.reject(error),
+    );
   useHeldView(busy);
   // Only Dismiss forgets a payment whose outcome is unknown.
   const back = useStep(() => store.read() ?? onBack());
@@ -116,6 +139,7 @@ function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void })
           sends it otherwise.
         </Notice>
       )}
+      {isFresh && <ReviewAgain after={refusal} />}
       {isFresh && <Verdict {...terms} />}
       <Warnings of={terms.warnings} />
       {isFresh && warnsOfUnknownPayee(terms.warnings) && <PayeeOffer addresses={[terms.receiver]} />}
@@ -125,8 +149,8 @@ function Confirmation({ attempt, onBack }: { attempt: Attempt; onBack(): void })
         <a href={`#/payments/${transactionId}`}>View the payment with this reference</a>
       )}
       <div class="actions">
-        {terms.verdict !== 'refused' && !accepted && (
-          <Button kind="primary" busy={busy} onClick={() => run(send)}>
+        {terms.verdict !== 'refused' && !accepted && (isUnknown || !isOutdated(error)) && (
+          <Button kind="primary" busy={busy} onClick={() => run(sendOrReview)}>
             {busy ? 'Sending…' : label}
           </Button>
         )}

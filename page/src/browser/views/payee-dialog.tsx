@@ -10,7 +10,7 @@ import { Dialog, Failure, Notice, type Parent } from '../ui/layout.tsx';
 import { counted } from '../ui/text.tsx';
 import { adviceOf, sentences } from '../ui/wording.ts';
 import { FileProblems } from './file-parts.tsx';
-import { GroupedEdits } from './payee-edits.tsx';
+import { GroupedEdits, WaitingPayments } from './payee-edits.tsx';
 
 type Review = Schemas['PayeeReview'];
 export type ProposalRequest = InputOf<'post', '/v1/payee-proposals'>['body'];
@@ -98,7 +98,7 @@ function ReviewWarnings({ of }: { of: Review['warnings'] }): VNode | null {
 }
 
 function Confirmation({
-  review: { edits, unchanged, warnings },
+  review: { edits, unchanged, warnings, waitingPayments },
   onSent,
   onBack,
   onClose,
@@ -120,6 +120,7 @@ function Confirmation({
         <p>Nothing changes until this proposal is confirmed.</p>
       )}
       <ReviewWarnings of={warnings} />
+      <WaitingPayments of={waitingPayments} />
       <GroupedEdits of={edits} />
       {unchanged > 0 && <p>Already in the list, and unchanged: {counted(unchanged, 'payee')}.</p>}
       <div class="stack decision">

@@ -1,13 +1,15 @@
 /** The edits of a proposal. Each kind has its own words and colour, so that a changed address never reads as a new payee. */
 import { printable } from '@quorum-operator/common/base/printable.ts';
 import { csvCell } from '@quorum-operator/common/formats/csv.ts';
+import { WAITING_ADVICE, waitingText } from '@quorum-operator/common/formats/former-payee.ts';
 import { type EditKind, kindOf } from '@quorum-operator/common/formats/payee-edits.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { saveCsv } from '../ui/files.ts';
-import { Badge, type Tone } from '../ui/layout.tsx';
+import { Badge, Notice, type Tone } from '../ui/layout.tsx';
 import { Text } from '../ui/text.tsx';
+import { plainAmounts } from '../ui/wording.ts';
 
 export type Edit = Schemas['PayeeEdit'];
 
@@ -87,6 +89,21 @@ export function GroupedEdits({ of }: { of: readonly Edit[] }): VNode {
         );
       })}
     </>
+  );
+}
+
+export function WaitingPayments({ of }: { of: readonly Schemas['WaitingPayment'][] | undefined }): VNode | null {
+  return of === undefined ? null : (
+    <Notice tone="warn" title="Payments wait for approval">
+      {WAITING_ADVICE}
+      <ul class="lines">
+        {of.map((each, at) => (
+          <li key={at}>
+            <Text of={plainAmounts(waitingText(each))} />
+          </li>
+        ))}
+      </ul>
+    </Notice>
   );
 }
 

@@ -29,7 +29,14 @@ export async function explainProposedName(api: Api, typed: string, error: unknow
 }
 
 /** Warnings about recipients that nobody should propose. */
-const MISTAKES: readonly string[] = ['token_contract', 'zero_address', 'own_account', 'retired_account'];
+const MISTAKES: readonly string[] = [
+  'similar_address',
+  'former_address',
+  'token_contract',
+  'zero_address',
+  'own_account',
+  'retired_account',
+];
 
 export const warnsOfUnknownPayee = (warnings: readonly { reason: string }[] = []): boolean =>
   warnings.some(({ reason }) => reason === 'unknown_payee') &&

@@ -11,8 +11,7 @@ import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts, sentences } from '../ui/wording.ts';
 import { CallFunds, CallStatus, CallTerms } from './call.tsx';
-import { PayeeField } from './source.tsx';
-import { sourceFacts, Terms } from './terms.tsx';
+import { Payee, sourceFacts, Terms } from './terms.tsx';
 
 type Status = readonly [tone: Tone, label: string, explanation: string];
 
@@ -62,7 +61,7 @@ const COLUMNS: Columns<Schemas['Transaction']> = {
       <small>{first && <Time of={first.at} />}</small>
     </>
   ),
-  Payee: ({ recipient, recipientName }) => <Address of={recipient} name={recipientName} />,
+  Payee: (payment) => <Payee {...payment} />,
   Amount: amountOf,
   Status: (payment) => {
     const [tone, label] = statusFor(payment);
@@ -70,11 +69,14 @@ const COLUMNS: Columns<Schemas['Transaction']> = {
   },
 };
 
+const textFilter = (text: string | undefined): object =>
+  /^0x[0-9a-f]{40}$/i.test(text ?? '') ? { recipient: text } : { search: text };
+
 export function Payments(): VNode {
   const { api, me, can } = useApp();
   const [filters, setFilters] = useState({});
   const search = async (fields: Fields): Promise<void> =>
-    setFilters({ reference: fields.reference, recipient: fields.receiver?.trim() || undefined, ...daysOf(fields) });
+    setFilters({ ...textFilter(fields.search?.trim() || undefined), ...daysOf(fields) });
   const [part, setPart] = useState('requester');
   const read = async (before: string | undefined) => {
     const approver = part === 'approver' ? me.subject : undefined;
@@ -97,8 +99,7 @@ export function Payments(): VNode {
             ]}
           />
         )}
-        <Input label="Reference" name="reference" type="search" />
-        <PayeeField />
+        <Input label="Reference, payee or address" name="search" type="search" />
         <Input label="First day" name="first" type="date" />
         <Input label="Last day" name="last" type="date" />
       </Form>

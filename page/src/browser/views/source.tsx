@@ -108,12 +108,12 @@ function PartyFields({ rules, required }: { rules: readonly Rule[]; required: bo
   );
 }
 
-export function PayeeField(props: { required?: boolean; hint?: string }): VNode {
+export function PayeeField(): VNode {
   const { api } = useApp();
   const payees = useLoad(() => api.call('get', '/v1/payees')).value?.payees ?? [];
   return (
     <>
-      <Input label="Payee" name="receiver" list="payees" {...props} />
+      <Input label="Payee" name="receiver" list="payees" required hint="A payee's name, or an address." />
       <datalist id="payees">
         {payees.map(({ name, address }) => (
           <option key={name} value={name}>{`${name} · ${address}`}</option>

@@ -1,15 +1,17 @@
 /** The terms of a payment, which look the same to its payer and its approvers. */
+import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
 import type { ComponentChildren, VNode } from 'preact';
+import { problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { Facts, Notice } from '../ui/layout.tsx';
-import { Account, Address, amountOf, counted, Figure, Text } from '../ui/text.tsx';
+import { Account, Address, amountOf, counted, Figure, Text, timeText } from '../ui/text.tsx';
 import { plainAmounts, sentences } from '../ui/wording.ts';
 
 type Payment = Partial<Omit<Schemas['Approval'], 'state' | 'approvers' | 'file'>> & { account: string };
 type More = Record<string, ComponentChildren>;
 
 export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNode {
-  const { amount, decimals, token, symbol, recipient, recipientName, reference, operation } = payment;
+  const { amount, decimals, token, symbol, reference, operation } = payment;
   return (
     <section class="card stack">
       <div>
@@ -19,7 +21,7 @@ export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNod
       </div>
       <Facts
         of={{
-          Payee: recipient ? <Address of={recipient} name={recipientName} /> : 'Not recorded',
+          Payee: <Payee {...payment} />,
           Reference: reference && <Text of={reference} />,
           Token: <Token of={token} symbol={symbol} />,
           ...sourceFacts(payment),
@@ -28,6 +30,11 @@ export function Terms({ of: payment, more }: { of: Payment; more?: More }): VNod
       />
     </section>
   );
+}
+
+export function Payee(payment: Pick<Payment, 'recipient' | 'recipientName' | 'formerPayee'>): VNode {
+  const { recipient } = payment;
+  return recipient ? <Address of={recipient} name={payeeLabel(payment, timeText)} /> : <span>Not recorded</span>;
 }
 
 export function Token({ of, symbol }: { of: string | undefined; symbol?: string }): VNode {
@@ -60,6 +67,15 @@ export function Warnings({ of = [] }: { of?: readonly { message: string; accepte
       ))}
     </>
   );
+}
+
+/** Explains why a review that the user has confirmed is shown again. */
+export function ReviewAgain({ after }: { after: unknown }): VNode | null {
+  return after instanceof Error ? (
+    <Notice tone="warn" title="Review this again">
+      {sentences(problemOf(after)?.errors?.[0]?.message ?? after.message)}
+    </Notice>
+  ) : null;
 }
 
 export function NeedsApproval({ count, roles }: { count: number; roles: string[] }): VNode {

@@ -49,6 +49,7 @@ import { sql as comparedNonces } from './migrations/0049-compared-nonces.ts';
 import { sql as callOutcomes } from './migrations/0050-call-outcomes.ts';
 import { sql as stops } from './migrations/0051-stops.ts';
 import { sql as heldTransactions } from './migrations/0052-held-transactions.ts';
+import { sql as payeeSpans, step as splitVersions } from './migrations/0053-payee-spans.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -114,6 +115,7 @@ const migrations: Migration[] = [
   { version: 50, name: 'call-outcomes', sql: callOutcomes },
   { version: 51, name: 'stops', sql: stops },
   { version: 52, name: 'held-transactions', sql: heldTransactions },
+  { version: 53, name: 'payee-spans', sql: payeeSpans, step: splitVersions },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

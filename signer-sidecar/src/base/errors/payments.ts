@@ -17,6 +17,13 @@ export const callNotShown = (): RpcError =>
     'Review the request on the payments page or with a current kubectl quorum. A program sends call.hash as callHash.',
   );
 
+export const reviewOutdated = (change: string): RpcError =>
+  conflict(
+    'review_outdated',
+    `a payee has changed since the review: ${change}; nothing was signed`,
+    'Review the request again, and check its address with the payee.',
+  );
+
 export const approvalRequired = (approval: ApprovalRule): RpcError =>
   forbidden(
     'approval_required',

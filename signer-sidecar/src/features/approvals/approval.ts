@@ -21,7 +21,7 @@ export interface Requirement {
   readonly roles: readonly string[];
 }
 
-export interface TransferTerms extends Omit<Transfer, 'account' | 'share' | 'doubts' | 'call'> {
+export interface TransferTerms extends Omit<Transfer, 'account' | 'share' | 'doubts' | 'requested' | 'call'> {
   readonly kind: 'transfer';
 }
 
@@ -71,6 +71,10 @@ export interface StoredRequest extends Parties {
   /** RFC 3339, like the other times. */
   readonly requestedAt: string;
   readonly expiresAt: string;
+  /** The policy version whose payees the requester saw. Absent if it is not stored. */
+  readonly requestedVersion: string | undefined;
+  /** The same for the latest approver, or else the requester. The request is signed only with those payees. */
+  readonly reviewedVersion: string | undefined;
   /** Oldest first. A vote is not `valid` if its user's state or password changed while the request was pending. */
   readonly votes: readonly (Participant & { readonly at: string; readonly valid: boolean })[];
   /** Set for `signed`. For a file, that of any row. */

@@ -4,6 +4,7 @@ import type { Caller } from '../../base/caller.ts';
 import { approvalClosed, notApprover, notRequester, ownRequest, RpcError } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import { auditedChange } from '../audit/audited-change.ts';
+import { PAYEE_DOUBTS } from '../payees/address-doubts.ts';
 import { acceptanceRules, reasonsOf, refuseUnaccepted, unaccepted } from '../payments/acceptance.ts';
 import type { Sent } from '../payments/response.ts';
 import type { Signable } from '../payments/transfer.ts';
@@ -18,11 +19,12 @@ import {
 } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
 import { recordRejection } from './objections.ts';
+import { assertSamePayees } from './payee-review.ts';
 import { nextStepOf } from './progress.ts';
 import { approvalEntry, participantOf } from './request.ts';
 import { doubtsOfRequest } from './request-doubts.ts';
 import { requestedAccount, requestedIntent } from './requested.ts';
-import { addAccepted, closeApproval, lockApproval, putVote, reread, setRequirement } from './rows.ts';
+import { closeApproval, lockApproval, putVote, recordReview, reread, setRequirement } from './rows.ts';
 import { type Current, countedVotes, findApproval, hasAnyRole, isFullyApproved, refreshed } from './state.ts';
 import type { Responder } from './views.ts';
 
@@ -80,7 +82,9 @@ export async function vote<Kind extends Approval>(
   context.assertUsable();
   const rules = await context.authorization.authenticate(caller, account, requestedIntent(context, found));
   // The run of a file has settled its doubts, and an approver who repeats the call only follows it.
-  const doubts = found.isPaying ? [] : unaccepted(await doubtsOfRequest(context, found), found.accepted);
+  const isDeciding = found.state === 'pending' && !found.isPaying;
+  if (isDeciding) await assertSamePayees(context, found, caller.reviewedVersion);
+  const doubts = isDeciding ? unaccepted(await doubtsOfRequest(context, found), found.accepted) : [];
   refuseUnaccepted(doubts, caller.accept);
   const rechecks = await context.authorization.rechecksOf(caller);
   return auditedChange(context, async (queries, record) => {
@@ -89,8 +93,13 @@ export async function vote<Kind extends Approval>(
     const locked = await lockApproval(queries, id);
     if (locked.state !== 'pending') return withKnownTerms<Kind>(found, locked);
     await setRequirement(queries, id, required);
-    const accepted = reasonsOf(unaccepted(doubts, locked.accepted));
-    await addAccepted(queries, id, accepted);
+    const accepted = reasonsOf(doubts);
+    const all = new Set([
+      ...found.accepted,
+      ...accepted,
+      ...locked.accepted.filter((reason) => !PAYEE_DOUBTS.includes(reason)),
+    ]);
+    if (isDeciding) await recordReview(queries, id, [...all], caller.reviewedVersion ?? found.policyVersion);
     const isNew = !countedVotes({ ...locked, required }).some((earlier) => isSameUser(earlier, voter));
     if (isNew) await putVote(queries, context.organization, id, voter);
     const verdict = verdictOf(context, 'allowed', [...rules, ...acceptanceRules(accepted)]);
@@ -100,7 +109,7 @@ export async function vote<Kind extends Approval>(
 }
 
 /** The requester's policies and limits apply, and the approver's session signs. */
-export function asRequester({ id, requester, accepted }: StoredRequest, approver: Caller): Caller {
+export function asRequester({ id, requester, accepted, reviewedVersion }: StoredRequest, approver: Caller): Caller {
   const { kind, scopes, expiresAt } = approver.identity;
   return {
     identity: { kind, scopes, expiresAt, ...requester },
@@ -108,6 +117,7 @@ export function asRequester({ id, requester, accepted }: StoredRequest, approver
     // Makes concurrent and repeated attempts one transaction. A client's key cannot contain a space.
     idempotencyKey: `approval ${id}`,
     accept: accepted,
+    reviewedVersion,
     stopWaiting: approver.stopWaiting,
     approver,
   };

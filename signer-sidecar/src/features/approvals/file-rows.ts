@@ -53,7 +53,7 @@ export type StoredRow = FileRow & { readonly signed: boolean };
  * @param shared the request's transfer, for the terms that all rows have in common
  */
 export async function rowsOfRequest(queries: Queries, id: string, shared: Transfer): Promise<StoredRow[]> {
-  const { account, sendReference, privacy } = shared;
+  const { account, sendReference, privacy, requested } = shared;
   const rows = await queries.query<Omit<StoredRow, 'amount'> & { amount: string }>(
     `SELECT line, token, recipient, amount::text, reference, signed FROM approval_rows
      WHERE approval_id = $1 AND amount IS NOT NULL ORDER BY line`,
@@ -68,6 +68,7 @@ export async function rowsOfRequest(queries: Queries, id: string, shared: Transf
     reference,
     sendReference,
     privacy,
+    requested,
     signed,
   }));
 }

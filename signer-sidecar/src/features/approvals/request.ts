@@ -7,6 +7,7 @@ import { type ApprovalRule, idempotencyConflict, tooManyApprovals } from '../../
 import type { Account } from '../accounts/accounts.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { lockedChange } from '../nonces/locked.ts';
+import { currentVersion } from '../payees/past.ts';
 import { acceptanceRules, reasonsOf } from '../payments/acceptance.ts';
 import { rejectionKey } from '../payments/call-view.ts';
 import { type Signable, transferIntent } from '../payments/transfer.ts';
@@ -51,6 +52,7 @@ export function requestApproval<Request extends Signable>(
     const rules = await context.authorization.authenticate(caller, account, transferIntent(transfer));
     await context.freezes.check(account);
     const intent = await context.payments.simulate(transfer);
+    const examined = currentVersion(context);
     const examination = await context.payments.examine(transfer, caller);
     return lockedChange(context, account, async (locked, record) => {
       const { queries } = locked;
@@ -77,7 +79,12 @@ export function requestApproval<Request extends Signable>(
         required,
         accepted: reasonsOf(doubts),
       };
-      await insertApproval(queries, context, { ...approval, idempotencyKey, expiresAfterMinutes });
+      await insertApproval(queries, context, {
+        ...approval,
+        idempotencyKey,
+        expiresAfterMinutes,
+        policyVersion: examined,
+      });
       if (transfer.call) await insertCall(queries, approval.id, transfer.call, rejectionKey(context, transfer));
       // Approvers find the other doubts again.
       await insertWarnings(
@@ -85,9 +92,8 @@ export function requestApproval<Request extends Signable>(
         approval.id,
         doubts.filter(({ reason }) => reason === 'repeated_request'),
       );
-      const { policyVersion } = granted;
       const verdict: Verdict = {
-        policyVersion,
+        policyVersion: granted.policyVersion,
         result: 'allowed',
         rules: [...rules, granted.rule, ...acceptanceRules(approval.accepted)],
       };

@@ -6,6 +6,7 @@ import { ZeroAddress } from 'ethers';
 import { noSuchApproval } from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
+import type { Moment } from '../payees/timeline.ts';
 import { candidateKeys } from '../payments/paying-key.ts';
 import { type CallRequest, type Transfer, transferIntent } from '../payments/transfer.ts';
 import type { AnyApproval, CallApproval, FileApproval, StoredRequest, TransferApproval } from './approval.ts';
@@ -17,6 +18,17 @@ function storedAccount({ accounts }: ApprovalContext, approval: StoredRequest): 
   return stored;
 }
 
+export const requestedMoment = ({ requestedVersion, requestedAt }: StoredRequest): Moment => ({
+  policyVersion: requestedVersion,
+  at: requestedAt,
+});
+
+/** Returns when a request's payees were last shown. Its payment, if any, went to those payees. */
+export const reviewedMoment = ({ reviewedVersion, requestedAt, votes }: StoredRequest): Moment => ({
+  policyVersion: reviewedVersion,
+  at: votes.at(-1)?.at ?? requestedAt,
+});
+
 /** For a file, returns its total as a transfer to the zero address, with the terms that its rows share. */
 export function requestedTransfer(context: ApprovalContext, approval: TransferApproval | FileApproval): Transfer {
   const stored = storedAccount(context, approval);
@@ -26,12 +38,22 @@ export function requestedTransfer(context: ApprovalContext, approval: TransferAp
   const keys =
     approval.state === 'pending' ? candidateKeys(context, { account: stored, operation, recipient }) : [stored];
   const account = keys.includes(stored) ? stored : keys[0]!;
-  return { account, operation, token, recipient, amount, reference, sendReference, privacy };
+  return {
+    account,
+    operation,
+    token,
+    recipient,
+    amount,
+    reference,
+    sendReference,
+    privacy,
+    requested: requestedMoment(approval),
+  };
 }
 
 export function requestedCall(context: ApprovalContext, approval: CallApproval): CallRequest {
   const { call, amount, privacy } = approval;
-  return { account: storedAccount(context, approval), call, amount, privacy };
+  return { account: storedAccount(context, approval), call, amount, privacy, requested: requestedMoment(approval) };
 }
 
 export function requestedAccount(context: ApprovalContext, approval: AnyApproval): Account {

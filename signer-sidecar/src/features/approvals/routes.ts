@@ -1,4 +1,5 @@
 import { acceptField } from '@quorum-operator/common/contracts/doubts.ts';
+import { reviewedVersionField } from '@quorum-operator/common/contracts/payee-fields.ts';
 import { paymentFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { callNotShown, noSuchApproval, throwDatabaseError } from '../../base/errors.ts';
@@ -48,6 +49,7 @@ const approveBody = z
   .strictObject({
     wait: waitSeconds,
     accept: acceptField,
+    reviewedVersion: reviewedVersionField,
     callHash: z.string().max(64).optional().meta({
       description: 'Required for a contract call: the `call.hash` of the request that the approver has read.',
     }),
@@ -192,7 +194,7 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
       async handle(request) {
         const found = await findApproval(context, idOf(request));
         const { body } = request;
-        const caller = { ...request.caller, accept: body.accept };
+        const caller = { ...request.caller, accept: body.accept, reviewedVersion: body.reviewedVersion };
         if (found.kind === 'file') return approveFile(found, { ...request, caller });
         if (found.kind === 'erased') {
           if (found.remains.kind === 'file') return approveFile(found, request);

@@ -92,6 +92,8 @@ interface Row<Data> {
   required_count: number;
   required_roles: string[];
   accepted_doubts: DoubtReason[];
+  requested_version: string | null;
+  reviewed_version: string | null;
   created_at: Date;
   expires_at: Date;
   closed_by_issuer: string | null;
@@ -144,6 +146,8 @@ function approvalOf<Data extends Pick<Call, 'to'>>(row: Row<Data>): StoredReques
     requester: { issuer, subject, roles },
     required: { policy: row.policy, count: row.required_count, roles: row.required_roles },
     accepted: row.accepted_doubts,
+    requestedVersion: row.requested_version ?? undefined,
+    reviewedVersion: row.reviewed_version ?? undefined,
     state,
     keepsTerms: row.terms === 'kept',
     isPaying: state === 'pending' && row.paying === true,
@@ -253,16 +257,21 @@ export async function countPending(
 export async function insertApproval(
   queries: Queries,
   { organization, authorization }: Pick<ApprovalContext, 'organization' | 'authorization'>,
-  approval: NewApproval & { readonly idempotencyKey: string | undefined; readonly expiresAfterMinutes: number },
+  approval: NewApproval & {
+    readonly idempotencyKey: string | undefined;
+    readonly expiresAfterMinutes: number;
+    readonly policyVersion: string | undefined;
+  },
 ): Promise<void> {
   const { id, address, amount, privacy, requester, required } = approval;
   const payment = approval.kind === 'call' ? undefined : approval;
   const transfer = approval.kind === 'transfer' ? approval : undefined;
   await queries.query(
     `INSERT INTO approval_requests (user_id, issuer, subject, roles, id, address, token, recipient, amount, reference, private_args,
-       idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind, accepted_doubts, terms)
+       idempotency_key, policy, required_count, required_roles, expires_at, send_reference, kind, accepted_doubts, terms,
+       requested_version, reviewed_version)
      VALUES (${USER_ID}, $2, $3, $4, $5, $6, $7, $8, $9::text::numeric, $10, $11, $12, $13, $14, $15,
-       now() + make_interval(mins => $16), $17, $18, $19, $20)`,
+       now() + make_interval(mins => $16), $17, $18, $19, $20, $21, $21)`,
     [
       ...[organization, requester.issuer, requester.subject, requester.roles],
       ...[
@@ -278,6 +287,7 @@ export async function insertApproval(
       ...[approval.expiresAfterMinutes, payment?.sendReference ?? false, transfer?.operation ?? approval.kind],
       approval.accepted,
       privacy && !authorization.recordsPrivate(approval.kind) ? 'temporary' : 'kept',
+      approval.policyVersion ?? null,
     ],
   );
 }
@@ -307,10 +317,15 @@ export async function setRequirement(queries: Queries, id: string, required: Req
   );
 }
 
-export async function addAccepted(queries: Queries, id: string, reasons: readonly DoubtReason[]): Promise<void> {
-  if (reasons.length === 0) return;
-  const sql = 'UPDATE approval_requests SET accepted_doubts = accepted_doubts || $2::text[] WHERE id = $1';
-  await queries.query(sql, [id, reasons]);
+/** Records the doubts that an approver has accepted, and the policy version whose payees the approver saw. */
+export async function recordReview(
+  queries: Queries,
+  id: string,
+  accepted: readonly DoubtReason[],
+  version: string | undefined,
+): Promise<void> {
+  const sql = 'UPDATE approval_requests SET accepted_doubts = $2::text[], reviewed_version = $3 WHERE id = $1';
+  await queries.query(sql, [id, accepted, version ?? null]);
 }
 
 export async function closeApproval(

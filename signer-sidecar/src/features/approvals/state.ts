@@ -3,6 +3,7 @@ import { noSuchApproval, type RpcError, throwDatabaseError } from '../../base/er
 import { isSameUser } from '../../base/identity.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { currentVersion } from '../payees/past.ts';
 import { asTransfer, policyGroups } from '../payments/file.ts';
 import { type Transfer, transferIntent } from '../payments/transfer.ts';
 import { allowsKindOfRequest, policiesOf } from '../policies/check.ts';
@@ -20,6 +21,7 @@ import {
 } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
 import { withRows } from './file-rows.ts';
+import { stillAccepted } from './payee-review.ts';
 import { requestedAccount, requestedIntent, requestedTransfer } from './requested.ts';
 import { currentRequirement, fileRequirement } from './requirement.ts';
 import { type ApprovalPage, approvalById, listApprovals, reread } from './rows.ts';
@@ -32,6 +34,8 @@ export type Current<Kind = StoredRequest> = Kind & {
   readonly approverRoles: readonly string[];
   /** Set if the policies or their limits would refuse to sign a pending request. */
   readonly refusal?: RpcError | undefined;
+  /** The version that was in force when a pending request was read. */
+  readonly policyVersion?: string | undefined;
 };
 
 export function hasAnyRole(user: Pick<Participant, 'roles'>, roles: readonly string[]): boolean {
@@ -112,6 +116,7 @@ export async function underCurrentPolicies<Kind extends AnyApproval>(
   totals: Map<string, DaySpending> = new Map(),
 ): Promise<Current<Kind>> {
   const { requester, votes } = approval;
+  const policyVersion = currentVersion(context);
   const account = requestedAccount(context, approval);
   // No rule can be chosen for an amount that is erased.
   if (approval.kind === 'erased') return { ...approval, approverRoles: approval.required.roles };
@@ -136,8 +141,8 @@ export async function underCurrentPolicies<Kind extends AnyApproval>(
         intent: { ...intent, unit: context.units.known(tokenOf(approval)) },
       })
   ).catch(throwDatabaseError);
-  const current: Kind = { ...approval, required };
-  return { ...current, approverRoles: required.roles, refusal: blocked };
+  const current: Kind = { ...approval, required, accepted: await stillAccepted(context, approval) };
+  return { ...current, approverRoles: required.roles, refusal: blocked, policyVersion };
 }
 
 /** Returns what a file's request has yet to pay, as one transfer per group of rows. */

@@ -1,11 +1,12 @@
 import { callView } from '@quorum-operator/common/contracts/call.ts';
+import { shownVersionField } from '@quorum-operator/common/contracts/payee-fields.ts';
 import { type RequestedFile, requestedFile } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { approvalClosed, type RpcError, throwDatabaseError } from '../../base/errors.ts';
 import type { RestResponse } from '../../base/rest-route.ts';
 import { userSchema } from '../../base/rest-shared.ts';
-import { changedPayees } from '../payees/changed-addresses.ts';
-import { payeesOf } from '../payees/names.ts';
+import { addressDoubts } from '../payees/address-doubts.ts';
+import { currentVersion, loadHistory, timelineOf } from '../payees/past.ts';
 import { withAccepted } from '../payments/acceptance.ts';
 import { withCreatedAddress } from '../payments/call-response.ts';
 import { outlineCall, reviewCall } from '../payments/call-view.ts';
@@ -13,6 +14,7 @@ import { countOf, rowView, totalViews, UNRECORDED } from '../payments/file.ts';
 import { fileWarnings } from '../payments/file-warnings.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
 import { review, reviewFields, unitView } from '../payments/readable.ts';
+import { briefly } from '../payments/receipt.ts';
 import {
   type ResponseOptions,
   type Sent,
@@ -41,7 +43,7 @@ import { inReadingTurn, unsignedRecipients, unsignedTotals, withRows } from './f
 import { objectionsTo } from './objections.ts';
 import { fileNextStep, knownObstacleOf, obstacleOf, progressOf, progressSchema } from './progress.ts';
 import { doubtsOfRequest } from './request-doubts.ts';
-import { requestedCall, requestedTransfer } from './requested.ts';
+import { requestedCall, requestedMoment, requestedTransfer, reviewedMoment } from './requested.ts';
 import { withCallData } from './rows.ts';
 import { type Current, countedVotes, isFullyApproved, underCurrentPolicies } from './state.ts';
 import { storedWarnings } from './warning-rows.ts';
@@ -76,6 +78,7 @@ export const approvalSchema = z
     requestedAt: z.iso.datetime(),
     expiresAt: z.iso.datetime(),
     policy: z.string(),
+    policyVersion: shownVersionField,
     required: z.strictObject({ count: z.int(), roles: z.array(z.string()) }),
     approvers: z
       .array(z.strictObject({ ...userSchema.shape, at: z.iso.datetime() }))
@@ -128,6 +131,8 @@ export async function approvalView(context: ApprovalContext, approval: Current<A
   return reviewed(context, approval, viewOf(approval, await obstacleOf(context, approval)), true);
 }
 
+const shownMoment = (approval: AnyApproval) => (approval.state === 'pending' ? undefined : reviewedMoment(approval));
+
 function fileDetails(context: ApprovalContext, approval: FileApproval): Promise<Partial<RequestedFile>> {
   const { store } = context;
   return withRows(store, approval.id, requestedTransfer(context, approval), async (rows) => {
@@ -140,7 +145,10 @@ function fileDetails(context: ApprovalContext, approval: FileApproval): Promise<
       ...outcome,
       signed: signed.length,
       rows: rows.map((row) =>
-        Object.assign(rowView(context, row), outcome && (byLine.get(row.line) ?? { state: 'unpaid' as const })),
+        Object.assign(
+          rowView(context, row, row.signed ? reviewedMoment(approval) : shownMoment(approval)),
+          outcome && (byLine.get(row.line) ?? { state: 'unpaid' as const }),
+        ),
       ),
       warnings: await fileWarnings(context, file, unsigned, doubts, approval.accepted),
     };
@@ -154,6 +162,7 @@ async function reviewed(
   hasRows: boolean,
 ): Promise<ApprovalView> {
   if (approval.kind === 'erased') return erasedView(context, approval, view, hasRows);
+  await loadHistory(context, [approval.requestedVersion, approval.reviewedVersion]).catch(throwDatabaseError);
   const objections = await objectionsTo(context, approval).catch(throwDatabaseError);
   if (approval.kind === 'call') {
     const { call } = approval;
@@ -173,7 +182,11 @@ async function reviewed(
   const { id, token, unit } = approval;
   if (approval.kind === 'transfer') {
     const transferTerms = { recipient: approval.recipient, amount: String(approval.amount) };
-    const { warnings, ...readable } = await review(context, { ...view, ...transferTerms, token, unit });
+    const { warnings, ...readable } = await review(
+      context,
+      { ...view, ...transferTerms, token, unit },
+      shownMoment(approval),
+    );
     return {
       ...view,
       ...readable,
@@ -191,7 +204,7 @@ async function reviewed(
     transactionId: undefined,
     // A client that knows no files shows only this text.
     amountText: totals.map((total) => total.amountText).join(' + '),
-    warnings: [...objections, ...(details?.warnings ? [] : await firstChangedPayee(context, approval))],
+    warnings: [...objections, ...(details?.warnings ? [] : await firstAddressDoubts(context, approval))],
     nextStep: fileNextStep(approval, details?.progress, view.nextStep),
     file: { name: file.name, count, signed, totals, ...details },
   };
@@ -211,12 +224,15 @@ async function erasedView(
 }
 
 /** A list omits a file's rows and their warnings, but must not make such a file look harmless. */
-async function firstChangedPayee(context: ApprovalContext, approval: FileApproval): Promise<Warning[]> {
-  if (approval.state !== 'pending' || payeesOf(context).names.size === 0) return [];
-  const changed = await inReadingTurn(async () =>
-    changedPayees(context, await unsignedRecipients(context.store, approval.id)),
-  );
-  return withAccepted([...changed.values()].slice(0, 1), approval.accepted);
+async function firstAddressDoubts(context: ApprovalContext, approval: FileApproval): Promise<Warning[]> {
+  if (approval.state !== 'pending' || timelineOf(context).timeline.isEmpty) return [];
+  const firsts = new Map<string, Warning>();
+  await inReadingTurn(async () => {
+    for (const { recipient } of await unsignedRecipients(context.store, approval.id))
+      for (const doubt of await addressDoubts(context, recipient, { requested: requestedMoment(approval) }))
+        if (!firsts.has(doubt.reason)) firsts.set(doubt.reason, doubt);
+  });
+  return withAccepted([...firsts.values()], approval.accepted);
 }
 
 async function pendingDoubts(context: ApprovalContext, approval: TransferApproval | CallApproval): Promise<Warning[]> {
@@ -263,7 +279,7 @@ function termsView(approval: AnyApproval): Partial<ApprovalView> & Pick<Approval
   };
 }
 
-function viewOf(approval: AnyApproval, obstacle: RpcError | undefined): ApprovalView {
+function viewOf(approval: Current<AnyApproval>, obstacle: RpcError | undefined): ApprovalView {
   const { id, state, address, requester, required } = approval;
   return {
     id,
@@ -275,6 +291,7 @@ function viewOf(approval: AnyApproval, obstacle: RpcError | undefined): Approval
     requestedAt: approval.requestedAt,
     expiresAt: approval.expiresAt,
     policy: required.policy,
+    policyVersion: approval.policyVersion,
     required: { count: required.count, roles: [...required.roles] },
     approvers: countedVotes(approval).map(({ issuer, subject, at }) => ({ issuer, subject, at })),
     transactionId: approval.transaction?.id,
@@ -316,10 +333,13 @@ export async function transferResult(
   response: ApprovalResponse | ({ dryRun: true; warnings?: Warning[] | undefined } & TransferFields),
   amountUnits?: ReviewedTransfer['amountUnits'],
 ): Promise<RestResponse> {
-  const { warnings: accepted = [], ...fields } = response;
+  const { warnings: accepted = [], signed, ...fields }: typeof response & Pick<TransferResponse, 'signed'> = response;
+  const moment = 'hash' in response ? (signed ?? { policyVersion: currentVersion(context) }) : undefined;
+  // The response to a payment must not fail for a name.
+  if ('dryRun' in response || signed) await briefly(loadHistory(context, [signed?.policyVersion]));
   const body = {
     ...fields,
-    ...(await review(context, { ...response, recipient: response.receiver, amountUnits })),
+    ...(await review(context, { ...response, recipient: response.receiver, amountUnits }, moment)),
     unit: undefined,
   };
   body.warnings.unshift(...accepted);

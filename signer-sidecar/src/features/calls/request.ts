@@ -44,6 +44,7 @@ export const callBody = z
       privacyFlag: true,
       mandatoryFor: true,
       accept: true,
+      reviewedVersion: true,
       keyGenerated: true,
       wait: true,
     }).shape,

@@ -6,16 +6,19 @@ import type { Caller } from '../../base/caller.ts';
 import { changeClosed, changeRefused, mayNotPropose, noSuchRecord, policiesNotLoaded } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import type { Origin } from '../audit/entry.ts';
+import { knownAddresses } from '../configuration/describe.ts';
 import type { ProposalVotes } from '../payees/proposal-routes.ts';
 import { editsOf } from '../payees/rows.ts';
 import type { PolicyAuthorizer } from '../policies/authorizer.ts';
 import { mayUseAccount } from '../policies/check.ts';
 import { closeChange } from './changes.ts';
 import { editableLists, openProposal } from './payee-proposals.ts';
+import { payeeSources } from './records.ts';
 import type { ChangeServices } from './routes.ts';
 import { type Change, changeById, payeeProposals } from './rows.ts';
 import { inQuorumTransaction, readState } from './state.ts';
 import { briefView } from './views.ts';
+import { replacedBy, waitingPayments } from './waiting-payments.ts';
 
 interface ProposalContext extends ChangeServices, Pick<ProposalVotes, 'authenticate'> {
   readonly policies: PolicyAuthorizer | undefined;
@@ -57,8 +60,11 @@ export function proposalVotes(context: ProposalContext): ProposalVotes {
       if (snapshot && !accounts.list().some((account) => mayUseAccount(snapshot, caller, account)))
         throw mayNotPropose();
     },
-    editableLists: async () => editableLists({ ...context, ...(await readState(store, context)), queries: store }),
-    formerPayees: () => context.formerPayees(store),
+    async editableLists() {
+      const lists = await editableLists({ ...context, ...(await readState(store, context)), queries: store });
+      return { ...lists, known: await knownAddresses(payeeSources(context, store), lists.configuration) };
+    },
+    waitingPayments: (caller, edits) => waitingPayments(context, replacedBy(edits), caller),
     async open(caller, method, rules, edits) {
       const origin = originOf(caller, method, rules);
       const change = await inQuorumTransaction(context, origin, (transaction) => openProposal(transaction, edits));

@@ -1,14 +1,16 @@
 /** Writes the audit entries and events of changes. */
 import { hash } from 'node:crypto';
 import type { Purpose } from '@quorum-operator/common/formats/audit/entry.ts';
+import type { Queries } from '../../adapters/store/store.ts';
 import { arranged, type Description } from '../../base/change-lines.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { type Configuration, isSame, versionOf, withOwnPayees } from '../configuration/configuration.ts';
-import { describeDifference, type OwnPayeeVersions } from '../configuration/describe.ts';
+import { type DescriptionSources, describeDifference, type OwnPayeeVersions } from '../configuration/describe.ts';
 import { insertEvents } from '../events/rows.ts';
+import { formerPayees } from '../payees/history-rows.ts';
 import { readOwnPayees } from '../payees/rows.ts';
 import { type Change, descriptionOf, insertChange, markClosed } from './rows.ts';
-import type { QuorumTransaction } from './state.ts';
+import type { ChangeContext, QuorumTransaction } from './state.ts';
 import { findChange, hashOf } from './views.ts';
 
 /** Limits of a description in an audit entry or an event. */
@@ -29,6 +31,14 @@ async function unchangedPayees({ queries, organization }: QuorumTransaction): Pr
   return { before: own, after: own };
 }
 
+export const payeeSources = (
+  { organization, units, statementTokens }: ChangeContext,
+  queries: Queries,
+): Pick<DescriptionSources, 'formerPayees' | 'isToken'> => ({
+  formerPayees: () => formerPayees(queries, organization),
+  isToken: (address) => statementTokens().includes(address) || units.known(address)?.decimals !== undefined,
+});
+
 /** @param own defaults to the organization's payees as they are stored */
 export async function describeEdit(
   transaction: QuorumTransaction,
@@ -38,7 +48,7 @@ export async function describeEdit(
 ): Promise<Description> {
   const { units, gasHasPrice, queries } = transaction;
   return describeDifference(
-    { units, gasHasPrice, formerPayees: () => transaction.formerPayees(queries) },
+    { units, gasHasPrice, ...payeeSources(transaction, queries) },
     before,
     after,
     own ?? (await unchangedPayees(transaction)),

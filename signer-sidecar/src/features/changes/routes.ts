@@ -1,11 +1,13 @@
 import {
   type ChangeList,
+  type ChangeView,
   change,
   changeList,
   quorumSize,
   RECOVERY_HOURS,
 } from '@quorum-operator/common/contracts/changes.ts';
 import { z } from 'zod';
+import type { Caller } from '../../base/caller.ts';
 import { invalidParams } from '../../base/errors.ts';
 import { parseQuery } from '../../base/rest-input.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
@@ -19,6 +21,7 @@ import { isAcceptedAdministrator, type Quorum } from './quorum.ts';
 import { type Change, changeById, decidedChanges, waitingChanges } from './rows.ts';
 import { type ChangeContext, readState, votersOf } from './state.ts';
 import { changeView, findChange } from './views.ts';
+import { waitingForChange } from './waiting-payments.ts';
 
 export interface ChangeServices extends ChangeContext {
   /** Brings the database and this gateway up to date with each other. Never rejects. */
@@ -78,14 +81,26 @@ function guarded(context: ChangeServices, route: RestRoute): RestRoute {
   return { ...route, handle: (request) => handle(request).catch((error) => Promise.reject(toRefusal(error))) };
 }
 
-async function readList(context: ChangeServices, query: z.output<typeof listQuery>): Promise<ChangeList> {
+async function viewFor(context: ChangeServices, found: Change, caller: Caller): Promise<ChangeView> {
+  return {
+    ...(await changeView(context.store, found)),
+    waitingPayments: await waitingForChange(context, found, caller),
+  };
+}
+
+async function readList(
+  context: ChangeServices,
+  query: z.output<typeof listQuery>,
+  caller: Caller,
+): Promise<ChangeList> {
   const { store, organization } = context;
   const state = await readState(store, context);
   const voters = votersOf(state, await readMembers(store, organization, 'administrator'));
   const administrators = voters.map(({ issuer, subject }) => ({ issuer, subject }));
   const list: ChangeList = { required: state.status.record.required, administrators, changes: [] };
   if (query.state === 'waiting') {
-    for (const each of await waitingChanges(store, organization)) list.changes.push(await changeView(store, each));
+    for (const each of await waitingChanges(store, organization))
+      list.changes.push(await viewFor(context, each, caller));
     return list;
   }
   const { before, limit } = query;
@@ -116,7 +131,10 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       summary: 'Returns the administrator quorum, and the changes that wait for it or are decided.',
       query: listQuery,
       responses: { 200: { description: 'The quorum and the changes.', body: changeList } },
-      handle: async ({ query }) => ({ status: 200, body: await readList(context, parseQuery(listQuery, query)) }),
+      handle: async ({ query, caller }) => ({
+        status: 200,
+        body: await readList(context, parseQuery(listQuery, query), caller),
+      }),
     }),
     route({
       ...READ,
@@ -126,7 +144,7 @@ export function changeRoutes(context: ChangeServices, quorum: Quorum): RestRoute
       responses,
       async handle(request) {
         const found = await findChange({ queries: store, organization }, idOf(request));
-        return { status: 200, body: await changeView(store, found) };
+        return { status: 200, body: await viewFor(context, found, request.caller) };
       },
     }),
     route({

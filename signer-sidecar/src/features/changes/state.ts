@@ -1,6 +1,5 @@
 /** Reads and writes the quorum's state within a transaction. */
 import { randomUUID } from 'node:crypto';
-import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import type { QuorumRecord } from '@quorum-operator/common/contracts/changes.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Queries } from '../../adapters/store/store.ts';
@@ -25,8 +24,7 @@ export interface ChangeContext extends AuditedStore, QuorumSource {
   /** See `Freezes.awaitRestored`. */
   readonly awaitRestored: () => Promise<void>;
   readonly gasHasPrice: () => boolean;
-  /** Returns the payees of all versions that gateways have enforced. */
-  readonly formerPayees: (queries: Queries) => Promise<readonly Payee[]>;
+  readonly statementTokens: () => readonly string[];
 }
 
 export type QuorumState = QuorumRows & { readonly status: QuorumStatus };

@@ -14,6 +14,7 @@ const [TOKEN, PAYEE, OTHER, REGISTRY] = ['70', 'ac', '66', '12'].map((byte) => `
   string,
   string,
 ];
+const ACCOUNT = `0x${'77'.repeat(20)}`;
 
 /** Each letter is a key. All keys have the same kid. */
 const entry = (keys: string, more = {}): LoadedIssuer => ({
@@ -32,7 +33,7 @@ const pay = (token = {}, more = {}) => ({
 const ops = (more = {}) => ({ name: 'ops', roles: ['ops'], receivers: [REGISTRY], ...more });
 const configured = (list: object[], settings = {}, issuer = entry('a')): Configuration => ({
   issuers: { sso: issuer },
-  accounts: [{ name: 'default', address: PAYEE }],
+  accounts: [{ name: 'default', address: ACCOUNT }],
   policies: canonicalPolicies(
     list.map((each) => policy.parse(each)),
     settings,
@@ -44,7 +45,7 @@ const withPayees = (payees: Record<string, string>, list = [pay()]) =>
 function review(before: Configuration, after: Configuration, history: Payee[] = []) {
   const read = async (token?: string) => (token === TOKEN ? { symbol: 'EURT', decimals: 2 } : token ? {} : COIN);
   return describeDifference(
-    { units: { read }, gasHasPrice: () => false, formerPayees: async () => history },
+    { units: { read }, gasHasPrice: () => false, formerPayees: async () => history, isToken: () => false },
     before,
     after,
   );
@@ -122,11 +123,29 @@ test.each<[string, Record<string, string>, Payee[], boolean]>([
   ['a look-alike name with another address', { 'Аcme.': OTHER }, [], true],
   ['a new name for an address', { Bolt: PAYEE }, [], true],
   ['a payee that an earlier change removed', { Acme: PAYEE, BOLT: OTHER }, [{ name: 'Bolt', address: REGISTRY }], true],
+  ['a former address under another name', { Acme: PAYEE, Cargo: OTHER }, [{ name: 'Bolt', address: OTHER }], true],
   ['a payee that returns with its address', { Acme: PAYEE, Bolt: OTHER }, [{ name: 'Bolt', address: OTHER }], false],
 ])('warns of a payee only if users could mistake it: %s', async (_, payees, history, isWarned) => {
   expect(await warnings(withPayees({ Acme: PAYEE }), withPayees(payees), history)).toEqual(
     isWarned ? ['payee_changed'] : [],
   );
+});
+
+const imitation = (address: string): string => address.slice(0, 8) + '5'.repeat(28) + address.slice(-6);
+
+test.each<[string, string, string, string]>([
+  ['the zero address', `0x${'0'.repeat(40)}`, 'mistaken_payee', 'zero address'],
+  ['a token', TOKEN, 'mistaken_payee', 'token contract'],
+  ['an own account', ACCOUNT, 'mistaken_payee', '"default"'],
+  ["an imitation of a payee's address", imitation(PAYEE), 'similar_address', '"Acme"'],
+  ["an imitation of a removed payee's address", imitation(OTHER), 'similar_address', '"Bolt"'],
+  ['an imitation of an own account', imitation(ACCOUNT), 'similar_address', '"default"'],
+])('warns of a new payee at %s', async (_, address, group, named) => {
+  const after = withPayees({ Acme: PAYEE, Cargo: address });
+  const { lines } = await review(withPayees({ Acme: PAYEE }), after, [{ name: 'Bolt', address: OTHER }]);
+  expect(lines.filter((line) => isWarning(line.group))).toMatchObject([
+    { group, text: expect.stringContaining(named) },
+  ]);
 });
 
 const daily = { maxPerDay: '500000', approval: { ...approval, above: '0' } };
@@ -294,7 +313,12 @@ test.each<[string, Configuration, Configuration, string[]]>([
   ['a rule that is narrowed to the payees', optedIn(), optedIn([], [pay({ confirmedPayees: true })]), []],
   ['a rule that loses confirmedPayees', optedIn([], [pay({ confirmedPayees: true })]), optedIn(), ['new_permission']],
 ])("with the organization's own payee, warns of %s", async (_, before, after, reasons) => {
-  const sources = { units: { read: async () => COIN }, gasHasPrice: () => false, formerPayees: async () => [] };
+  const sources = {
+    units: { read: async () => COIN },
+    gasHasPrice: () => false,
+    formerPayees: async () => [],
+    isToken: () => false,
+  };
   const { lines } = await describeDifference(sources, before, after, { before: [BOLT], after: [BOLT] });
   expect([...new Set(lines.map(({ group }) => group))].filter(isWarning)).toEqual(reasons);
 });

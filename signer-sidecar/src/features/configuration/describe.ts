@@ -1,7 +1,7 @@
 /** Describes an edit of the configuration: its effects, its warnings and each changed field. */
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import { contentKey, type Description, type Group, isWarning, type Line } from '../../base/change-lines.ts';
-import { payeeKeyOf, payeeWarnings } from '../payees/edit-warnings.ts';
+import { type KnownAddresses, payeeKeyOf, payeeWarnings } from '../payees/edit-warnings.ts';
 import { overlapLines } from '../payees/overlaps.ts';
 import {
   type Configuration,
@@ -20,6 +20,22 @@ export interface DescriptionSources {
   gasHasPrice(): boolean;
   /** Returns the payees of all versions that gateways have enforced. */
   formerPayees(): Promise<readonly Payee[]>;
+  /** Whether the signer knows an address as a token for another reason than its policies. */
+  isToken(address: string): boolean;
+}
+
+export async function knownAddresses(
+  { formerPayees, isToken }: Pick<DescriptionSources, 'formerPayees' | 'isToken'>,
+  configuration: Configuration,
+): Promise<KnownAddresses> {
+  const tokens = policiesIn(configuration).policies.flatMap(({ tokens: ruled = [] }) =>
+    ruled.map(({ address }) => address.toLowerCase()),
+  );
+  return {
+    history: await formerPayees(),
+    accounts: configuration.accounts ?? [],
+    isToken: (address) => tokens.includes(address) || isToken(address),
+  };
 }
 
 /** The group of an entry's lines, and its name in a summary, by the first word of its key. */
@@ -68,14 +84,14 @@ async function describeInForce(
     return { summary, lines: isSame(before, after) ? [] : [{ group: 'action', text: summary }] };
   }
   const [earlier = [], later = []] = [before, after].map((each) => policiesIn(each).payees);
-  const hasNewPayee = found.some((each) => entryOf(each)[0] === 'payees' && each.before === undefined);
-  const payees = payeeWarnings(earlier, later, hasNewPayee ? await sources.formerPayees() : []);
-  const remarks = new Map([...payees].map(([name, text]) => [payeeKeyOf(name), text]));
+  const hasNewAddress = found.some((each) => entryOf(each)[0] === 'payees' && each.after !== undefined);
+  const payees = hasNewAddress ? payeeWarnings(earlier, later, await knownAddresses(sources, after)) : [];
+  const remarks = new Map([...payees].map(([name, warning]) => [payeeKeyOf(name), warning]));
   const known = new Set(addressesIn(before));
   const lines = await Promise.all(
     found.map(async (difference): Promise<Line> => {
       const remark = remarks.get(difference.path[0]!);
-      const [group, advice] = remark ? ['payee_changed' as const, remark] : classify(difference, before, after);
+      const [group, advice] = remark ? [remark.reason, remark.text] : classify(difference, before, after);
       const text = [await sentence(sources.units, difference), advice].filter(Boolean).join(' ');
       return { group, text, content: contentOf(difference, known) };
     }),
@@ -107,11 +123,11 @@ const addressesIn = (value: unknown): string[] =>
   (JSON.stringify(value) ?? '').toLowerCase().match(/0x[0-9a-f]{40}/g) ?? [];
 
 /** A new address or key is content by itself, so that another name or place for it keeps the veto. */
-function contentOf({ path, before, after }: Difference, knownAddresses: ReadonlySet<string>): string[] {
+function contentOf({ path, before, after }: Difference, known: ReadonlySet<string>): string[] {
   const parts = Array.isArray(after)
     ? [...after, ...(Array.isArray(before) ? before.map((item) => ['removed', item]) : [])]
     : [after ?? null];
-  const addresses = addressesIn(after).filter((address) => !knownAddresses.has(address));
+  const addresses = addressesIn(after).filter((address) => !known.has(address));
   const keys = JSON.stringify(after)?.match(/"sha256":"\w+"/g) ?? [];
   return [...parts.map((part) => contentKey(path, part)), ...[...addresses, ...keys].map((each) => contentKey(each))];
 }

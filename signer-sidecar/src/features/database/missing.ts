@@ -1,5 +1,5 @@
 /** Lists the transactions that the database lacks. It reads only blocks, so the node needs no old state. */
-import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
+import { payeeNameField } from '@quorum-operator/common/contracts/payee-fields.ts';
 import { z } from 'zod';
 import { type ChainClient, getBlockNumber, getBlocks, getNonce, oneNode } from '../../adapters/geth/chain.ts';
 import { tokenCall } from '../../adapters/geth/erc20.ts';

@@ -7,7 +7,8 @@ import { type RestRoute, route } from '../../base/rest-route.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { type Accounts, namedAccount } from '../accounts/accounts.ts';
 import { accountParams } from '../accounts/routes.ts';
-import { type PayeeContext, withPayeeNames } from '../payees/names.ts';
+import type { PayeeContext } from '../payees/names.ts';
+import { loadHistory, withPayeeNames } from '../payees/past.ts';
 import { listMissing, missingPage } from './missing.ts';
 
 const missingQuery = z.strictObject({
@@ -37,7 +38,8 @@ export function databaseRoutes({
         const keys = accounts.lineage(namedAccount(accounts.known(), request.params.account)).map((key) => key.address);
         const { block } = parseQuery(missingQuery, request.query);
         const page = await listMissing(store, chain, keys, block).catch(throwDatabaseError);
-        const transactions = page.transactions.map((each) => withPayeeNames({ policies }, each));
+        await loadHistory({ policies }).catch(throwDatabaseError);
+        const transactions = page.transactions.map((each) => withPayeeNames({ policies }, each, {}));
         return { status: 200, body: { ...page, transactions } };
       },
     }),

@@ -5,11 +5,13 @@ import type { Caller } from '../../base/caller.ts';
 import { throwDatabaseError } from '../../base/errors.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { loadHistory } from '../payees/past.ts';
+import { assertReviewed } from '../payees/reviews.ts';
 import { refuseUnaccepted } from '../payments/acceptance.ts';
 import type { PaymentContext } from '../payments/context.ts';
 import { termsText } from '../payments/holder.ts';
 import type { Examination, Payments } from '../payments/payments.ts';
-import { type Signable, transferIntent } from '../payments/transfer.ts';
+import { addressesIn, type Signable, transferIntent } from '../payments/transfer.ts';
 import { doubtsOfCall, nestedPayments } from './calls.ts';
 import { type Detector, type Examined, paymentIn } from './examined.ts';
 import { type PartyContext, partyDoubts, partyDoubtsOfEach } from './parties.ts';
@@ -48,7 +50,9 @@ export async function examine(
   { account, intent, transfer }: Request,
   caller: Caller,
 ): Promise<Examination> {
-  const request = { account, intent, payer: caller.identity, payment: paymentIn(intent) };
+  const { reviewedVersion, identity: payer } = caller;
+  const request = { account, intent, payer, requested: transfer?.requested, payment: paymentIn(intent) };
+  await loadHistory(context, [reviewedVersion, transfer?.requested?.policyVersion]).catch(throwDatabaseError);
   const [shared, repetition, ofParties, ofCall] = await Promise.all([
     (transfer?.call === undefined ? transfer?.doubts : undefined) ?? findInBatch(context, request),
     transfer && repetitionOf(context, transfer, caller).catch(throwDatabaseError),
@@ -59,6 +63,7 @@ export async function examine(
   return {
     unnamed: repetition?.request,
     async settle(locked, id) {
+      assertReviewed(context, reviewedVersion, () => addressesIn(intent));
       const repeated = repetition?.doubt ?? (await repetition?.recheck(locked, id));
       const doubts = repeated ? [...found, repeated] : found;
       refuseUnaccepted(doubts, caller.accept);
@@ -73,9 +78,11 @@ export function doubtsFor(context: PaymentContext & PartyContext): Pick<Payments
     examine: (transfer, caller) =>
       examine(context, { account: transfer.account, intent: transferIntent(transfer), transfer }, caller),
     async doubtsOf(transfers, payer) {
+      await loadHistory(context, [transfers[0]?.requested?.policyVersion]).catch(throwDatabaseError);
       const requests = transfers.map((transfer) => {
+        const { account, line, requested } = transfer;
         const intent = transferIntent(transfer);
-        return { account: transfer.account, intent, payer, line: transfer.line, payment: paymentIn(intent) };
+        return { account, intent, payer, line, requested, payment: paymentIn(intent) };
       });
       // The views of a list ask for one request each. The rows of different files must not be compared with each other.
       const isSingle = requests.length === 1 && requests[0]!.line === undefined;

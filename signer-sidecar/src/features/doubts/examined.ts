@@ -3,6 +3,7 @@ import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts'
 import { type TokenCall, tokenCall } from '../../adapters/geth/erc20.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import type { Account } from '../accounts/accounts.ts';
+import type { Moment } from '../payees/timeline.ts';
 import type { PaymentContext } from '../payments/context.ts';
 
 /** A transaction that is about to be signed, from any route. */
@@ -11,6 +12,8 @@ export interface Examined {
   readonly intent: TransactionIntent;
   /** Absent if an approver is asking. */
   readonly payer: AuditActor | undefined;
+  /** Set for a stored request. */
+  readonly requested?: Moment | undefined;
   /** Set for a file's row. */
   readonly line?: number | undefined;
   readonly payment: Payment | undefined;

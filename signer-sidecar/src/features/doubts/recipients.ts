@@ -2,7 +2,7 @@
 import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import { mistakenRecipient } from '@quorum-operator/common/policies/recipients.ts';
 import { allowanceCall, delegatedRecipient } from '../../adapters/geth/erc20.ts';
-import { changedPayees } from '../payees/changed-addresses.ts';
+import { addressDoubts } from '../payees/address-doubts.ts';
 import type { ViewContext } from '../payments/context.ts';
 import type { Detector, Examined } from './examined.ts';
 
@@ -43,15 +43,15 @@ function payeeOf({ intent, payment }: Examined): { recipient: string } | undefin
 }
 
 export const changedAddresses: Detector = async (context, requests) => {
-  const byPayer = new Map<Examined['payer'], Map<string, Doubt>>();
-  for (const [payer, own] of Map.groupBy(requests, (request) => request.payer))
-    byPayer.set(
-      payer,
-      await changedPayees(
-        context,
-        own.flatMap((request) => payeeOf(request) ?? []),
-        payer,
-      ),
-    );
-  return requests.map((request) => [byPayer.get(request.payer)!.get(payeeOf(request)?.recipient ?? '') ?? []].flat());
+  // A file has many rows for one payee.
+  const known = new Map<string, Doubt[]>();
+  const doubts: Doubt[][] = [];
+  for (const request of requests) {
+    const { recipient } = payeeOf(request) ?? {};
+    const key = JSON.stringify([recipient, request.payer?.issuer, request.payer?.subject, request.requested]);
+    if (!known.has(key))
+      known.set(key, recipient === undefined ? [] : await addressDoubts(context, recipient, request));
+    doubts.push(known.get(key)!);
+  }
+  return doubts;
 };

@@ -8,12 +8,12 @@ import type { Caller } from '../../base/caller.ts';
 import { isSameRequest } from '../approvals/request.ts';
 import { approvalById, IS_PENDING } from '../approvals/rows.ts';
 import type { LockedAccount } from '../nonces/locked.ts';
-import { otherAddresses } from '../payees/changed-addresses.ts';
+import { otherAddresses } from '../payees/past.ts';
 import type { PaymentContext } from '../payments/context.ts';
 import { transactionById } from '../payments/history-rows.ts';
 import { signedOn } from '../payments/holder.ts';
 import { currentOutcome } from '../payments/outcomes.ts';
-import { requestOf, type Signable } from '../payments/transfer.ts';
+import { addressesIn, requestOf, type Signable } from '../payments/transfer.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
 import { hasPayload } from '../transactions/idempotency.ts';
 import { identicalTransactions, MAX_IDENTICAL, type UnnamedRequest } from '../transactions/identical-rows.ts';
@@ -58,7 +58,7 @@ export async function repetitionOf(
   const sent = requestOf(signable);
   // A call belongs to one key. Any key of a rotated account may have paid a transfer.
   const keys = transfer ? context.accounts.lineage(signable.account) : [signable.account];
-  const readings = [sent, ...(await withFormerAddresses(context, sent))];
+  const readings = [sent, ...withFormerAddresses(context, sent)];
   const hashes = [
     ...new Set(readings.flatMap((each) => keys.map(({ address }) => hashOf({ ...each, from: address })))),
   ];
@@ -100,18 +100,15 @@ export async function repetitionOf(
 }
 
 /** Returns the transactions that the same request meant while one of its payees had another address. */
-async function withFormerAddresses(context: PaymentContext, sent: TransactionRequest): Promise<TransactionRequest[]> {
-  // Words that hold an address, after the selector. A constructor's arguments follow code of any length.
-  const words = sent.data.slice(2 + ((sent.data.length - 2) % 64)).match(/.{64}/g) ?? [];
-  const inData = words.filter((word) => word.startsWith('0'.repeat(24))).map((word) => `0x${word.slice(24)}`);
+function withFormerAddresses(context: PaymentContext, sent: TransactionRequest): TransactionRequest[] {
   const readings: TransactionRequest[] = [];
-  for (const address of new Set([sent.to ?? [], inData].flat())) {
-    for (const former of await otherAddresses(context, address)) {
+  for (const address of addressesIn(sent)) {
+    for (const former of otherAddresses(context, address)) {
       const data = sent.data.replaceAll(address.slice(2), former.slice(2));
       readings.push({ ...sent, data, ...(sent.to === address && { to: former }) });
     }
   }
-  return readings.slice(-MAX_FORMER_READINGS);
+  return readings.slice(0, MAX_FORMER_READINGS);
 }
 
 const TOO_MANY: Doubt = {

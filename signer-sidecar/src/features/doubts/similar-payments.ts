@@ -1,4 +1,4 @@
-/** Doubts about a payment that repeats an earlier one's recipient, token and amount under a similar reference. */
+/** Doubts about a payment that repeats an earlier one's payee, token and amount under a similar reference. */
 import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
@@ -8,9 +8,9 @@ import { privateDigest } from '../../adapters/geth/private-guard.ts';
 import { digitsOf } from '../../adapters/store/migrations/0035-approval-warnings.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { SimilarReferences } from '../../base/similar-references.ts';
-import { otherAddresses } from '../payees/changed-addresses.ts';
+import { isSamePayee, otherAddresses } from '../payees/past.ts';
 import type { OutcomeContext, ViewContext } from '../payments/context.ts';
-import { signedBytes, type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
+import { momentOf, signedBytes, type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
 import { signedOn, termsText } from '../payments/holder.ts';
 import { outcomesOf } from '../payments/outcomes.ts';
 import { holdsReference } from '../payments/references.ts';
@@ -27,6 +27,8 @@ interface Terms extends Payment {
   readonly reference: string;
   readonly isPrivate: boolean;
   readonly payer: AuditActor | undefined;
+  /** The other addresses that the recipient's payee has had. */
+  readonly others: readonly string[];
 }
 
 interface Candidate {
@@ -38,19 +40,32 @@ interface Candidate {
 const MAX_PER_TERMS = 100;
 const MAX_COMPARED = 50_000;
 const AT_ONCE = 200;
+const MAX_OTHER_ADDRESSES = 20;
 
-const withReferences = (requests: readonly Examined[]): Terms[] =>
+const withReferences = (context: Context, requests: readonly Examined[]): Terms[] =>
   requests.flatMap(({ account: { address }, intent: { reference, private: isPrivate }, payment, line, payer }, at) =>
-    payment && reference !== undefined ? { ...payment, at, line, address, reference, isPrivate, payer } : [],
+    payment && reference !== undefined
+      ? {
+          ...payment,
+          at,
+          line,
+          address,
+          reference,
+          isPrivate,
+          payer,
+          others: otherAddresses(context, payment.recipient),
+        }
+      : [],
   );
 
 const keyOf = ({ token, recipient, amount }: Terms): string => `${token} ${recipient} ${amount}`;
 
 /** Compares the rows of one file with each other. */
-export const similarRows: Detector = (_, requests) => {
+export const similarRows: Detector = (context, requests) => {
   const doubts = requests.map((): Doubt[] => []);
-  const rows = withReferences(requests).filter(({ line }) => line !== undefined);
-  for (const same of Map.groupBy(rows, keyOf).values()) {
+  const rows = withReferences(context, requests).filter(({ line }) => line !== undefined);
+  const byPayee = Map.groupBy(rows, (row) => keyOf({ ...row, recipient: [row.recipient, ...row.others].sort()[0]! }));
+  for (const same of byPayee.values()) {
     if (same.length === 1) continue;
     const above = new SimilarReferences<Terms>();
     for (const row of same) {
@@ -66,7 +81,7 @@ export const similarRows: Detector = (_, requests) => {
 
 export const similarPayments: Detector = async (context, requests) => {
   const doubts = requests.map((): Doubt[] => []);
-  const payments = withReferences(requests);
+  const payments = withReferences(context, requests);
   const limit = Math.min(MAX_PER_TERMS, Math.ceil(MAX_COMPARED / payments.length));
   const recent = await recentUnrecorded(context.store, payments);
   for (let start = 0; start < payments.length; start += AT_ONCE) {
@@ -98,11 +113,17 @@ const SAME_TERMS = `SELECT transaction_id AS id, reference FROM payments p WHERE
 /** Returns for each payment the ids of the transactions with its terms and a similar reference. */
 async function matchesOf(queries: Queries, payments: readonly Terms[], limit: number): Promise<string[][]> {
   const wanted = [...Map.groupBy(payments, keyOf)].flatMap(([key, same]) => {
-    const { token, recipient, amount, isPrivate } = same[0]!;
+    const { token, recipient, amount, isPrivate, others } = same[0]!;
     const terms = { key, token, recipient, amount, given: same.map(({ reference }) => reference) };
     // The record of a private payment may lack its recipient or amount.
-    const unrecorded = isPrivate ? [{ recipient: '' }, { amount: '0' }, { recipient: '', amount: '0' }] : [];
-    return [{ ...terms, most: limit }, ...unrecorded.map((blank) => ({ ...terms, ...blank, most: 0 }))];
+    const addresses = [recipient, ...others.slice(0, MAX_OTHER_ADDRESSES)].map((each) => ({ recipient: each }));
+    const unrecorded = isPrivate
+      ? [{ recipient: '' }, ...[...addresses, { recipient: '' }].map((to) => ({ ...to, amount: '0' }))]
+      : [];
+    return [
+      ...addresses.map((to) => ({ ...terms, ...to, most: limit })),
+      ...unrecorded.map((blank) => ({ ...terms, ...blank, most: 0 })),
+    ];
   });
   const candidates = await queries.query<Candidate & { key: string }>(
     `SELECT key, found.* FROM json_to_recordset($1::json) AS w (key text, token text, recipient text, amount numeric, given text[], most integer),
@@ -152,14 +173,14 @@ async function recentUnrecorded(queries: Queries, payments: readonly Terms[]): P
 
 /** Reads unrecorded terms from the private payload. If no node can supply it, the holder may have the same terms. */
 async function hasOtherTerms(context: Context, holder: Holder, { recipient, amount }: Terms): Promise<boolean> {
-  if (holder.recipient !== undefined && holder.amount !== undefined) return false;
+  const isOther = (earlier: string): boolean => !isSamePayee(context, recipient, earlier, momentOf(holder));
+  if (holder.recipient !== undefined && holder.amount !== undefined) return isOther(holder.recipient);
   const { raw, privateSend } = (await signedBytes(context.store, [holder.id])).get(holder.id)!;
   if (raw === undefined || privateSend === undefined || context.state === undefined) return false;
   const reading = getPrivatePayload(context.state.of(privateSend.manager), privateDigest([raw]));
   const paid = tokenCall(await reading.catch(() => '0x'));
   if (paid === undefined) return false;
-  const addresses = [recipient, ...(await otherAddresses(context, recipient))];
-  return String(paid.amount) !== amount || !addresses.includes(paid.recipient);
+  return String(paid.amount) !== amount || isOther(paid.recipient);
 }
 
 type Holder = TransactionView & { readonly isPaid: boolean };

@@ -8,7 +8,9 @@ import { cursorExpired, cursorLost } from '../../base/errors.ts';
 import type { CallApproval, FileApproval } from '../approvals/approval.ts';
 import { type FileOutcomeContext, fileOutcomeOf, withoutAmounts } from '../approvals/file-outcome.ts';
 import { approvalById } from '../approvals/rows.ts';
-import { withPayeeNames } from '../payees/names.ts';
+import { readSignings } from '../payees/history-rows.ts';
+import { loadHistory, withPayeeNames } from '../payees/past.ts';
+import type { Moment } from '../payees/timeline.ts';
 import { outlineCall } from '../payments/call-view.ts';
 import type { ViewContext } from '../payments/context.ts';
 import { totalViews } from '../payments/file.ts';
@@ -51,7 +53,11 @@ const cursorOf = (feed: string, { position, published }: Position): string =>
 export async function readFeed(context: FeedContext, query: FeedQuery): Promise<EventPage> {
   const { store, units } = context;
   // One connection serves all reads, so that no failover comes between them.
-  const { head, stored, terms, last } = await store.transaction((queries) => readPage(queries, query));
+  const { head, stored, terms, moments, last } = await store.transaction((queries) => readPage(queries, query));
+  await loadHistory(
+    context,
+    [...moments.values()].map(({ policyVersion }) => policyVersion),
+  );
   const events: SignerEvent[] = [];
   const calls = new Map<string, Terms>();
   for (const event of stored) {
@@ -77,7 +83,11 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
       cursor: cursorOf(head.feed, event),
       type,
       timestamp,
-      data: withPayeeNames(context, fields),
+      data: withPayeeNames(
+        context,
+        fields,
+        moments.get(event.data.transactionId ?? subject!) ?? { at: fields.time ?? timestamp },
+      ),
     });
   }
   return { events, next: cursorOf(head.feed, last), more: last.position < head.newest };
@@ -107,6 +117,8 @@ interface Page {
   readonly head: FeedHead;
   readonly stored: readonly StoredEvent[];
   readonly terms: ReadonlyMap<string, Terms>;
+  /** By the id of a transaction. */
+  readonly moments: ReadonlyMap<string, Moment>;
   /** The last event that was examined. */
   readonly last: Position;
 }
@@ -124,7 +136,11 @@ async function readPage(queries: Queries, { after, limit, types }: FeedQuery): P
   const last = (matching.length > limit ? stored : rows).at(-1) ?? START;
   const terms = await readTerms(queries, [...new Set(stored.flatMap(({ subject }) => subject ?? []))]);
   const changeIds = stored.flatMap(({ type, data }) => (type.startsWith('change.') ? data.changeId! : []));
-  return { head, stored, terms: new Map([...terms, ...(await readChangeTerms(queries, changeIds))]), last };
+  const moments = await readSignings(
+    queries,
+    stored.flatMap(({ subject, data }) => data.transactionId ?? subject ?? []),
+  );
+  return { head, stored, moments, terms: new Map([...terms, ...(await readChangeTerms(queries, changeIds))]), last };
 }
 
 /** @param first the first event from the cursor's position on */

@@ -1,5 +1,5 @@
 import { callView } from '@quorum-operator/common/contracts/call.ts';
-import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
+import { recipientFields } from '@quorum-operator/common/contracts/payee-fields.ts';
 import { strandedStepField } from '@quorum-operator/common/contracts/payment-file.ts';
 import { z } from 'zod';
 import { receiptOf } from '../../adapters/geth/receipts.ts';
@@ -11,7 +11,8 @@ import { type RestRequest, type RestResponse, type RestRoute, route } from '../.
 import { address, isAdministrator, nextPage, pageQuery, unknownCursor, userSchema } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { namedAccount } from '../accounts/accounts.ts';
-import { recipientOf, recipientText, withPayeeNames } from '../payees/names.ts';
+import { recipientText } from '../payees/names.ts';
+import { loadHistory, payeeFields } from '../payees/past.ts';
 import {
   mayNotListAll,
   readsAllPayments,
@@ -22,17 +23,18 @@ import {
 } from '../payments/access.ts';
 import type { OutcomeContext, PaymentContext, ViewContext } from '../payments/context.ts';
 import { feeFields, feesOf } from '../payments/fees.ts';
-import { listTransactions, type TransactionView, transactionById } from '../payments/history-rows.ts';
+import { listTransactions, momentOf, type TransactionView, transactionById } from '../payments/history-rows.ts';
 import { TRANSFER_OUTCOMES, transferOutcomes } from '../payments/outcomes.ts';
 import { paymentFields } from '../payments/payment-fields.ts';
 import { amountFields, movedFields, withAmountText } from '../payments/readable.ts';
 import { strandedStep } from '../transactions/next-step.ts';
 import { checkNow } from '../transactions/private-outcomes.ts';
 import { amountFilters } from './amount-filters.ts';
+import { payeeFilters } from './payee-filters.ts';
 import { settlementSchema } from './settlement-routes.ts';
 import { signedCallOf } from './signed-call.ts';
 
-type HistoryContext = OutcomeContext & ViewContext & Pick<PaymentContext, 'sender'>;
+type HistoryContext = OutcomeContext & ViewContext & Pick<PaymentContext, 'sender'> & { readonly organization: string };
 
 const states = ['accepted', 'signed', 'sent', 'mined', 'replaced', 'failed'] as const;
 
@@ -54,7 +56,7 @@ const transactionResponse = z
       .string()
       .optional()
       .meta({ description: 'Set for a transfer, unless it is private and not recorded.' }),
-    recipientName: payeeNameField,
+    ...recipientFields,
     amount: z.string().optional().meta({ description: 'Base units, as a decimal string. Set like recipient.' }),
     reference: z.string().optional(),
     ...paymentFields,
@@ -130,7 +132,14 @@ const listQuery = z.strictObject({
     'transfers of this token, or of the native coin',
   ),
   operation: filter(z.enum(['transfer', 'mint']), 'transfers, or only mints'),
-  recipient: filter(recipientText, 'transfers to this address, or to the current address of the payee with this name'),
+  recipient: filter(
+    recipientText,
+    'transfers to this address, or to the payee that has or had this name, at any of its addresses',
+  ),
+  search: filter(
+    text.max(256),
+    'transfers with this text, in any letter case, in their reference or in a name of their payee',
+  ),
   amount: filter(quantity, 'transfers of this amount'),
   minAmount: filter(quantity, 'transfers of at least this amount'),
   maxAmount: filter(quantity, 'transfers of at most this amount'),
@@ -215,11 +224,17 @@ async function getTransaction(context: HistoryContext, { params, caller }: RestR
 }
 
 async function responsesOf(context: HistoryContext, views: readonly TransactionView[]): Promise<object[]> {
-  const [outcomes, fees] = await Promise.all([transferOutcomes(context, views), feesOf(context, views)]);
+  const versions = views.map(({ policyVersion }) => policyVersion);
+  const [outcomes, fees] = await Promise.all([
+    transferOutcomes(context, views),
+    feesOf(context, views),
+    loadHistory(context, versions),
+  ]);
   return Promise.all(
     views.map(({ inDoubt: _, ...view }) =>
       withAmountText(context.units, {
-        ...withPayeeNames(context, view),
+        ...view,
+        ...payeeFields(context, view.recipient, momentOf(view)),
         ...outcomes.get(view.id),
         ...fees.get(view.id),
         ...((view.state === 'signed' || view.state === 'sent') && strandedStep(context, view.from)),
@@ -246,15 +261,15 @@ async function withRevert(
 }
 
 async function transactionListRoute(context: HistoryContext, { query, caller }: RestRequest): Promise<RestResponse> {
-  const { state, limit, before, all, ...filters } = parseQuery(listQuery, query);
+  const { state, limit, before, all, recipient, search, ...filters } = parseQuery(listQuery, query);
   // An administrator's report must not silently shrink to the caller's own payments.
   if (all === 'true' && !readsAllPayments(caller)) throw mayNotListAll();
   const owner = wantsAll(caller, all) && readsAllPayments(caller) ? undefined : caller.identity;
   const payments = filters.payments === 'true' || (owner === undefined && !isAdministrator(caller));
   const account = filters.account && namedAccount(context.accounts.known(), filters.account).address;
   const amounts = await amountFilters(context, filters);
-  const recipient = filters.recipient && recipientOf(context, filters.recipient, 'recipient');
-  const page = { ...filters, ...amounts, account, recipient, payments, limit: limit + 1, before, state };
+  const payees = await payeeFilters(context, { recipient, search });
+  const page = { ...filters, ...amounts, ...payees, account, payments, limit: limit + 1, before, state };
   if (before !== undefined && !(await transactionById(context.store, before))) throw unknownCursor();
   const read = () => listTransactions(context.store, owner, page);
   let transactions = await read();

@@ -1,36 +1,74 @@
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import { appearancesOf } from '@quorum-operator/common/policies/payees.ts';
+import { ZeroAddress } from 'ethers';
+import { endsOf, resemblance } from './similar-addresses.ts';
 
 const CHECK = 'Check the address with the payee, through a contact that you already have.';
 
 /** Names a payee in the lines and warnings of a change. */
 export const payeeKeyOf = (name: string): string => `Payee ${JSON.stringify(name)}`;
 
-/**
- * Returns, by name, a warning for each payee that users could take for an earlier one with another address.
- * @param history the payees of all earlier versions, so that a removal in one change hides no new address in the next
- */
+/** Addresses are in lower case. */
+export interface KnownAddresses {
+  /** The payees of all earlier versions, so that a removal in one change hides no new address in the next. */
+  readonly history: readonly Payee[];
+  /** The signer's own keys. */
+  readonly accounts: readonly Payee[];
+  isToken(address: string): boolean;
+}
+
+export interface PayeeWarning {
+  readonly reason: 'mistaken_payee' | 'similar_address' | 'payee_changed';
+  readonly text: string;
+}
+
+const lower = ({ address }: Payee): string => address.toLowerCase();
+
+/** Returns, by name, a warning for each new or changed payee whose name or address users could take for another's. */
 export function payeeWarnings(
   before: readonly Payee[],
   after: readonly Payee[],
-  history: readonly Payee[],
-): Map<string, string> {
-  const lower = ({ address }: Payee): string => address.toLowerCase();
+  known: KnownAddresses,
+): Map<string, PayeeWarning> {
   const addresses = new Map(before.map((payee) => [payee.name, lower(payee)]));
-  const names = new Map(before.map((payee) => [lower(payee), payee.name]));
   const changed = after.filter((payee) => addresses.get(payee.name) !== lower(payee));
-  const known = changed.length === 0 ? [] : [...before, ...history];
+  if (changed.length === 0) return new Map();
+  const earlier = [...before, ...known.history];
   const byAppearance = Map.groupBy(
-    known.flatMap((payee) => appearancesOf(payee.name).map((key) => ({ key, payee }))),
+    earlier.flatMap((payee) => appearancesOf(payee.name).map((key) => ({ key, payee }))),
     ({ key }) => key,
   );
-  const warningOf = (payee: Payee): string | undefined => {
-    if (addresses.has(payee.name)) return CHECK;
-    const alike = appearancesOf(payee.name).flatMap((key) => byAppearance.get(key) ?? []);
-    const other = alike.find((each) => lower(each.payee) !== lower(payee))?.payee;
-    if (other) return `The payee ${JSON.stringify(other.name)} had the address ${lower(other)}. ${CHECK}`;
-    const formerName = names.get(lower(payee));
-    return formerName && `The address had the name ${JSON.stringify(formerName)}. Check that both are the same payee.`;
+  const byAddress = Map.groupBy(earlier, lower);
+  const byEnds = Map.groupBy([...known.accounts, ...earlier, ...after], (payee) => endsOf(lower(payee)));
+  const warningOf = (payee: Payee): PayeeWarning | undefined => {
+    const address = lower(payee);
+    const alike = new Set(
+      appearancesOf(payee.name).flatMap((key) => byAppearance.get(key)?.map((each) => each.payee) ?? []),
+    );
+    const namesake = addresses.has(payee.name) ? undefined : [...alike].find((other) => lower(other) !== address);
+    const holder = byAddress
+      .get(address)
+      ?.find((other) => !alike.has(other) || (before.includes(other) && other.name !== payee.name));
+    const similar = byEnds.get(endsOf(address))!.find((other) => lower(other) !== address);
+    const owner = (other: Payee): string =>
+      `${known.accounts.includes(other) ? 'the own account' : 'the payee'} ${JSON.stringify(other.name)}`;
+    const mistake = mistakeOf(address, known);
+    const sentences = [
+      mistake,
+      similar && `The address ${resemblance(lower(similar), owner(similar))}`,
+      holder && `The address had the name ${JSON.stringify(holder.name)}. Check that both are the same payee.`,
+      namesake && `The payee ${JSON.stringify(namesake.name)} had the address ${lower(namesake)}.`,
+      (namesake || similar || addresses.has(payee.name)) && CHECK,
+    ].filter(Boolean);
+    const reason = mistake ? 'mistaken_payee' : similar ? 'similar_address' : 'payee_changed';
+    return sentences.length === 0 ? undefined : { reason, text: sentences.join(' ') };
   };
-  return new Map(changed.flatMap((payee) => [warningOf(payee) ?? []].flat().map((text) => [payee.name, text])));
+  return new Map(changed.flatMap((payee) => [warningOf(payee) ?? []].flat().map((warning) => [payee.name, warning])));
+}
+
+function mistakeOf(address: string, { accounts, isToken }: KnownAddresses): string | undefined {
+  if (address === ZeroAddress) return 'This is the zero address. Funds sent there are usually lost.';
+  if (isToken(address)) return 'This is the address of a token contract. Funds sent there are usually lost.';
+  const own = accounts.find((account) => account.address === address);
+  return own && `This is the signer's own account ${JSON.stringify(own.name)}. A payment to it pays no other party.`;
 }

@@ -3,6 +3,7 @@ import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import type { AuditActor, Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import { fingerprint } from '../../adapters/store/migrations/0048-private-terms.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import type { Moment, StoredVersion, VersionEdits } from './timeline.ts';
 
 /** Bounds each search of an address's or a user's payments. No index orders those of an address. */
 const MAX_COMPARED = 1_000;
@@ -87,16 +88,61 @@ export async function isPaidSince(
   return found.length > 0;
 }
 
-/** Yields one version at a time, because each has up to 2,000 payees. */
-export async function* unreadVersions(
+/** Returns the versions from number `first` on. */
+export async function readVersions(queries: Queries, organization: string, first: number): Promise<StoredVersion[]> {
+  const rows = await queries.query<{ number: number; hash: string; at: Date }>(
+    'SELECT number, hash, stored_at AS at FROM policy_versions WHERE organization = $1 AND number >= $2 ORDER BY number',
+    [organization, first],
+  );
+  return rows.map(({ number, hash, at }) => ({ number, hash, time: at.getTime() }));
+}
+
+/** Returns the edits of each of the consecutive versions. */
+export async function readEdits(
   queries: Queries,
   organization: string,
-  read: readonly string[],
-): AsyncGenerator<{ hash: string; payees: Payee[] }> {
-  const sql = 'SELECT hash FROM policies WHERE organization = $1 EXCEPT SELECT unnest($2::text[])';
-  for (const { hash } of await queries.query<{ hash: string }>(sql, [organization, read]))
-    yield { hash, payees: await payeesOfVersion(queries, organization, hash) };
+  versions: readonly StoredVersion[],
+): Promise<VersionEdits[]> {
+  if (versions.length === 0) return [];
+  const first = versions[0]!.number;
+  const spans = await queries.query<{ entry: string; added: number; removed: number | null }>(
+    'SELECT entry, added, removed FROM payee_spans WHERE organization = $1 AND (added >= $2 OR removed >= $2)',
+    [organization, first],
+  );
+  const edits = versions.map(() => ({ added: [] as Payee[], removed: [] as Payee[] }));
+  for (const { entry, added, removed } of spans) {
+    const payee = JSON.parse(entry);
+    edits[added - first]?.added.push(payee);
+    if (removed !== null) edits[removed - first]?.removed.push(payee);
+  }
+  return edits;
 }
+
+/** Returns every name with every address that it has had. The latest is first. */
+export async function formerPayees(queries: Queries, organization: string): Promise<Payee[]> {
+  const sql = 'SELECT entry FROM payee_spans WHERE organization = $1 GROUP BY entry ORDER BY max(added) DESC';
+  return (await queries.query<{ entry: string }>(sql, [organization])).map(({ entry }) => JSON.parse(entry));
+}
+
+/** SQL: the `Moment` at which the transaction with this id was signed. */
+export const signingOf = (
+  id: string,
+): string => `(SELECT json_strip_nulls(json_build_object('policyVersion', policy_version, 'at', created_at))
+  FROM (SELECT policy_version, created_at FROM transactions signed WHERE signed.id = ${id}
+    UNION ALL SELECT policy_version, created_at FROM signed_transfers signed WHERE signed.id = ${id} LIMIT 1) AS signed)`;
+
+export async function readSignings(queries: Queries, ids: readonly string[]): Promise<Map<string, Moment>> {
+  if (ids.length === 0) return new Map();
+  const sql = `SELECT wanted AS id, ${signingOf('wanted')} AS moment FROM unnest($1::uuid[]) AS wanted`;
+  const rows = await queries.query<{ id: string; moment: Moment | null }>(sql, [ids]);
+  return new Map(rows.flatMap(({ id, moment }) => (moment ? [[id, moment]] : [])));
+}
+
+/** SQL: the number of the version under which transaction `t` was signed, as `PayeeTimeline.numberAt` finds it. */
+export const versionOf = (organization: string): string => `coalesce(
+  (SELECT coalesce(max(number) FILTER (WHERE stored_at <= t.created_at), min(number)) FROM policy_versions v
+   WHERE organization = ${organization} AND v.hash = t.policy_version),
+  (SELECT max(number) FROM policy_versions WHERE organization = ${organization} AND stored_at <= t.created_at), 0)`;
 
 export async function payeesOfVersion(queries: Queries, organization: string, hash: string): Promise<Payee[]> {
   const sql = 'SELECT document FROM policies WHERE organization = $1 AND hash = $2';

@@ -27,7 +27,9 @@ async function afterSteps(steps: readonly Step[]) {
   let snapshot = compilePolicies([]);
   const former = async (subject?: string) => {
     const payer = subject === undefined ? undefined : { issuer: 'i', subject };
-    return (await history.payees.formerAddress(snapshot, [...snapshot.payees.names.keys()][0]!, payer))?.at(-1);
+    await history.payees.load(snapshot);
+    const tenure = history.payees.timeline.lastAt([...snapshot.payees.names.keys()][0]!, Infinity)!;
+    return (await history.payees.formerAddress(tenure, payer))?.at(-1);
   };
   await store.query("INSERT INTO accounts VALUES ($1, $1, '01', 1, '', '')", [run]);
   for (const [nonce, [address, step]] of steps.entries()) {
@@ -109,6 +111,8 @@ test.each<[string, Step[], clerk?: string, approver?: string]>([
     'a',
   ],
   ['an approved payment', [...changed, approved('b')]],
+  ['a change, then a new name', [...changed, declared('b', 'Globex')], 'a', 'a'],
+  ['an approved payment, then a new name', [...changed, approved('b'), declared('b', 'Globex')]],
   [
     "a payment to the old address's new owner",
     [...changed, approved('b'), declared('a', 'Globex'), paid('a'), declared('b')],

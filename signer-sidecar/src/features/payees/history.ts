@@ -1,114 +1,114 @@
-/** Detects that a payee's address has changed since a payment, from the stored policy versions (ADR 0045). */
-import type { Payee } from '@quorum-operator/common/api/payees.ts';
+/** Keeps the timeline of payees current, and finds the payments that end a doubt about an address. */
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
-import { appearancesOf } from '@quorum-operator/common/policies/payees.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { type FormerPayment, isPaidSince, lastPayment, type NamedAddress, unreadVersions } from './history-rows.ts';
+import {
+  type FormerPayment,
+  isPaidSince,
+  lastPayment,
+  type NamedAddress,
+  readEdits,
+  readVersions,
+} from './history-rows.ts';
+import { PayeeTimeline, pastOf, type Tenure } from './timeline.ts';
 
 /** A gateway that loads an edit later can still pay the former address, or store a version that this gateway skipped. */
 const REFRESH_MS = 60_000;
 const MAX_ACCEPTED = 10_000;
 
-/** A name with a lowercase address. Bit n of `versions` is set if the nth version that was read declares both. */
-type Declaration = Payee & { versions: bigint };
-
 export class PayeeHistory {
+  /** Await `load` first. */
+  timeline = new PayeeTimeline();
   readonly #queries: Queries;
   readonly #organization: string;
-  readonly #hashes: string[] = [];
-  /** By address and name. */
-  readonly #declarations = new Map<string, Declaration>();
-  readonly #byAppearance = new Map<string, Declaration[]>();
-  /** By policy version and current address. Emptied with each refresh. */
-  readonly #lastPayments = new Map<string, FormerPayment | undefined>();
-  /** The changes that no longer warn a reviewer. */
+  readonly #store: (snapshot: PolicySnapshot) => Promise<void>;
+  /** Emptied with each refresh. */
+  readonly #lastPayments = new Map<Tenure, FormerPayment | undefined>();
+  /** The addresses that are no longer doubted, each with its payer. */
   readonly #accepted = new BoundedMap<string, true>(MAX_ACCEPTED);
   #refresh: { hash: string; expiresAt: number; done: Promise<void> } | undefined;
 
-  constructor(queries: Queries, organization: string) {
+  constructor(queries: Queries, organization: string, store: (snapshot: PolicySnapshot) => Promise<void>) {
     this.#queries = queries;
     this.#organization = organization;
+    this.#store = store;
   }
 
   /**
-   * Returns the other address at which the payee of `recipient` was last paid, unless the payer's own payment or an
-   * approved one has gone to `recipient` since. A payee that never had another address costs no query of payments.
+   * Reads the versions that were stored since the last read. Do not call it within a database transaction.
+   * @param wanted other versions that the timeline should have
    * @throws StoreUnavailableError
    */
-  async formerAddress(snapshot: PolicySnapshot, recipient: string, payer?: AuditActor): Promise<string | undefined> {
-    const name = snapshot.payees.names.get(recipient);
-    if (name === undefined) return undefined;
-    await this.#refreshed(snapshot);
-    const addresses = (isCurrent: boolean): NamedAddress[] =>
-      this.#addressesOf(name, (address) => (address === recipient) === isCurrent);
-    const payee = snapshot.hash + recipient;
-    const last = this.#lastPayments.has(payee)
-      ? this.#lastPayments.get(payee)
-      : await lastPayment(this.#queries, addresses(false));
-    this.#lastPayments.set(payee, last);
-    if (last === undefined) return undefined;
-    const change = JSON.stringify([name, recipient, last.at, payer?.issuer, payer?.subject]);
-    if (this.#accepted.has(change)) return undefined;
-    const current = {
-      address: recipient,
-      versions: [snapshot.hash, ...addresses(true).flatMap(({ versions }) => versions)],
-    };
-    if (!(await isPaidSince(this.#queries, current, last.at, payer))) return last.address;
-    this.#accepted.set(change, true);
-    return undefined;
-  }
-
-  /** Returns the other addresses that the payee at `address` has had. Throws StoreUnavailableError. */
-  async otherAddresses(snapshot: PolicySnapshot, address: string): Promise<string[]> {
-    const name = snapshot.payees.names.get(address);
-    if (name === undefined) return [];
-    await this.#refreshed(snapshot);
-    return this.#addressesOf(name, (other) => other !== address).map((other) => other.address);
-  }
-
-  /** Returns every name and address that a stored version declares. */
-  async declarations(queries: Queries): Promise<Payee[]> {
-    await this.#readVersions(queries);
-    return [...this.#declarations.values()];
-  }
-
-  #addressesOf(name: string, isWanted: (address: string) => boolean): NamedAddress[] {
-    const alike = new Set(appearancesOf(name).flatMap((key) => this.#byAppearance.get(key) ?? []));
-    return [...alike]
-      .filter(({ address }) => isWanted(address))
-      .map(({ address, versions }) => ({
-        address,
-        versions: this.#hashes.filter((_, n) => (versions >> BigInt(n)) & 1n),
-      }));
-  }
-
-  #refreshed({ hash }: PolicySnapshot): Promise<void> {
+  load(snapshot: PolicySnapshot, wanted: readonly (string | undefined)[] = []): Promise<void> {
+    const { hash } = snapshot;
     const previous = this.#refresh;
-    if (previous?.hash === hash && performance.now() < previous.expiresAt) return previous.done;
-    const done = Promise.allSettled([previous?.done]).then(() => this.#readVersions());
+    const isFresh = previous?.hash === hash && performance.now() < previous.expiresAt;
+    if (isFresh && wanted.every((each) => each === undefined || this.timeline.has(each))) return previous.done;
+    // A closed database stores nothing, but can be read.
+    const done = Promise.allSettled([previous?.done, this.#store(snapshot)]).then(() => this.#read());
     const refresh = { hash, expiresAt: performance.now() + REFRESH_MS, done };
     this.#refresh = refresh;
-    done.catch(() => (refresh.expiresAt = 0));
+    done.then(
+      () => {
+        if (this.timeline.isEmpty && this.timeline.has(hash)) refresh.expiresAt = Infinity;
+      },
+      () => (refresh.expiresAt = 0),
+    );
     return done;
   }
 
-  /** Reads each version once. With only the newest ones, an editor could hide a change behind further edits. */
-  async #readVersions(queries: Queries = this.#queries): Promise<void> {
-    for await (const { hash, payees } of unreadVersions(queries, this.#organization, this.#hashes)) {
-      const bit = 1n << BigInt(this.#hashes.push(hash) - 1);
-      for (const { name, address } of payees) this.#declaration(name, address.toLowerCase()).versions |= bit;
-    }
+  async #read(): Promise<void> {
+    const { newest } = this.timeline;
+    let versions = await readVersions(this.#queries, this.#organization, newest?.number ?? 0);
+    // A failover or a restore can take versions away.
+    const isSame = versions[0]?.hash === newest?.hash && versions[0]?.time === newest?.time;
+    if (newest !== undefined)
+      versions = isSame ? versions.slice(1) : await readVersions(this.#queries, this.#organization, 0);
+    const edits = await readEdits(this.#queries, this.#organization, versions);
+    if (!isSame) this.timeline = new PayeeTimeline();
+    for (const [at, version] of versions.entries()) this.timeline.add(version, edits[at]!);
     this.#lastPayments.clear();
   }
 
-  #declaration(name: string, address: string): Declaration {
-    const known = this.#declarations.get(address + name);
-    if (known !== undefined) return known;
-    const added = { name, address, versions: 0n };
-    this.#declarations.set(address + name, added);
-    for (const key of appearancesOf(name)) this.#byAppearance.set(key, [...(this.#byAppearance.get(key) ?? []), added]);
-    return added;
+  /**
+   * Returns the other address at which a payee was last paid, unless the payer's own payment or an approved one has
+   * gone to its present address since. A payee that never had another address costs no query of payments.
+   * @throws StoreUnavailableError
+   */
+  async formerAddress(tenure: Tenure, payer?: AuditActor): Promise<string | undefined> {
+    if (tenure.previous.length === 0) return undefined;
+    const past = [...pastOf(tenure)];
+    if (!this.#lastPayments.has(tenure)) {
+      const others = past.filter(({ address }) => address !== tenure.address).map((each) => this.#named([each]));
+      this.#lastPayments.set(tenure, await lastPayment(this.#queries, others));
+    }
+    const last = this.#lastPayments.get(tenure);
+    if (last === undefined) return undefined;
+    // A payment under a name that had no such past raised no doubt, and so ends none.
+    const doubted = (): Tenure[] =>
+      past.filter(
+        (each) => each.address === tenure.address && [...pastOf(each)].some(({ address }) => address === last.address),
+      );
+    return (await this.#isPaid(tenure, doubted, last.at, payer)) ? undefined : last.address;
+  }
+
+  /** Whether the payer's own payment or an approved one has gone to a payee at its present address. */
+  isPaid(tenure: Tenure, payer?: AuditActor): Promise<boolean> {
+    const same = (): Tenure[] => [...pastOf(tenure)].filter(({ address }) => address === tenure.address);
+    return this.#isPaid(tenure, same, '-infinity', payer);
+  }
+
+  async #isPaid(tenure: Tenure, counted: () => Tenure[], since: string, payer?: AuditActor): Promise<boolean> {
+    const key = JSON.stringify([tenure.name, tenure.address, since, payer?.issuer, payer?.subject]);
+    if (this.#accepted.has(key)) return true;
+    const isPaid = await isPaidSince(this.#queries, this.#named(counted()), since, payer);
+    if (isPaid) this.#accepted.set(key, true);
+    return isPaid;
+  }
+
+  /** @param tenures of one address */
+  #named(tenures: readonly Tenure[]): NamedAddress {
+    return { address: tenures[0]!.address, versions: tenures.flatMap((each) => this.timeline.hashesOf(each)) };
   }
 }

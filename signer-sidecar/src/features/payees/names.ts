@@ -43,16 +43,6 @@ export function loadedPayees(context: PayeeContext): PayeeBook {
 export const payeeName = (context: PayeeContext, recipient: string | undefined): string | undefined =>
   recipient === undefined ? undefined : payeesOf(context).names.get(recipient.toLowerCase());
 
-/** Adds `recipientName` or `counterpartyName` to an item whose other party is a payee. */
-export function withPayeeNames<Item extends Partial<Record<'recipient' | 'counterparty', string | undefined>>>(
-  context: PayeeContext,
-  item: Item,
-): Item {
-  const recipientName = payeeName(context, item.recipient);
-  const counterpartyName = payeeName(context, item.counterparty);
-  return (recipientName ?? counterpartyName) === undefined ? item : { ...item, recipientName, counterpartyName };
-}
-
 /**
  * Returns the lower-case address for an address or a payee's name.
  * @param suggests names the closest payee in the error. Only for a caller who may list the payees.

@@ -1,4 +1,3 @@
-import type { Payee } from '@quorum-operator/common/api/payees.ts';
 import {
   type PayeeEdit,
   type PayeeProposal,
@@ -13,7 +12,7 @@ import { payeesRefused, throwDatabaseError } from '../../base/errors.ts';
 import { inOrder } from '../../base/file-problems.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
-import { payeeKeyOf, payeeWarnings } from './edit-warnings.ts';
+import { type KnownAddresses, payeeKeyOf, payeeWarnings } from './edit-warnings.ts';
 import { type PayeeLists, planEdits, type RequestedPayee, withEdits } from './edits.ts';
 import { mergePayees } from './merge.ts';
 import { assertAsReviewed } from './proposals.ts';
@@ -25,9 +24,8 @@ export interface ProposalVotes {
   /** Verifies the caller's session or password, and returns the rules that have allowed the call. */
   authenticate(caller: Caller, method: string): Promise<string[]>;
   /** Reads the lists without a lock, and throws unless the organization can edit its payees now. */
-  editableLists(): Promise<PayeeLists>;
-  /** Returns the payees of all versions that gateways have enforced. */
-  formerPayees(): Promise<readonly Payee[]>;
+  editableLists(): Promise<PayeeLists & { readonly known: KnownAddresses }>;
+  waitingPayments(caller: Caller, edits: readonly PayeeEdit[]): Promise<PayeeReview['waitingPayments']>;
   open(caller: Caller, method: string, rules: readonly string[], edits: readonly PayeeEdit[]): Promise<PayeeProposal>;
   withdraw(caller: Caller, method: string, id: string): Promise<PayeeProposal>;
   list(caller: Caller): Promise<PayeeProposal[]>;
@@ -59,8 +57,11 @@ const proposalBody = z
   );
 type ProposalBody = z.output<typeof proposalBody>;
 
-function requestedIn({ payees = [], remove = [], edits = [], file }: ProposalBody): ReturnType<typeof readPayeeSheet> {
-  if (file !== undefined) return readPayeeSheet(Buffer.from(file, 'base64'));
+function requestedIn(
+  { payees = [], remove = [], edits = [], file }: ProposalBody,
+  chainId: bigint,
+): ReturnType<typeof readPayeeSheet> {
+  if (file !== undefined) return readPayeeSheet(Buffer.from(file, 'base64'), chainId);
   const entries: RequestedPayee[] = [...edits, ...payees, ...remove.map((name) => ({ name }))];
   const requested = entries.map(({ name, address }, at) => ({
     line: at + 1,
@@ -70,7 +71,11 @@ function requestedIn({ payees = [], remove = [], edits = [], file }: ProposalBod
   return { requested, errors: [] };
 }
 
-async function propose(votes: ProposalVotes, { body, caller }: RestRequest<ProposalBody>): Promise<RestResponse> {
+async function propose(
+  votes: ProposalVotes,
+  chainId: bigint,
+  { body, caller }: RestRequest<ProposalBody>,
+): Promise<RestResponse> {
   const method = `POST ${PATH}`;
   // 1. The caller may pay, and proves it with more than a JWT.
   votes.assertMayPropose(caller);
@@ -79,22 +84,27 @@ async function propose(votes: ProposalVotes, { body, caller }: RestRequest<Propo
   // 2. The review takes no lock, so that it delays no vote.
   const lists = await votes.editableLists();
   if (body.edits !== undefined) assertAsReviewed(lists, body.edits);
-  const sheet = requestedIn(body);
+  const sheet = requestedIn(body, chainId);
   const { edits, unchanged, errors } = planEdits(lists, sheet.requested);
   if (errors.length + sheet.errors.length > 0) throw payeesRefused(inOrder([...errors, ...sheet.errors]));
   const [before, after] = [lists.own, withEdits(lists.own, edits)].map((own) => mergePayees(lists.spec, own).payees);
-  const warnings = [...payeeWarnings(before!, after!, await votes.formerPayees())].map(([name, advice]) => ({
-    reason: 'payee_changed',
-    message: `${payeeKeyOf(name)}: ${advice}`,
+  const warnings = [...payeeWarnings(before!, after!, lists.known)].map(([name, { reason, text }]) => ({
+    reason,
+    message: `${payeeKeyOf(name)}: ${text}`,
   }));
-  const review: PayeeReview = { edits, unchanged, warnings };
+  const review: PayeeReview = {
+    edits,
+    unchanged,
+    warnings,
+    waitingPayments: await votes.waitingPayments(caller, edits),
+  };
   if (body.dryRun || edits.length === 0) return { status: 200, body: review };
 
   // 3. The proposal is checked again under the quorum's lock.
   return { status: 202, body: { ...review, proposal: await votes.open(caller, method, rules, edits) } };
 }
 
-export function proposalRoutes(votes: ProposalVotes): RestRoute[] {
+export function proposalRoutes(votes: ProposalVotes, chainId: () => bigint): RestRoute[] {
   const list = async (caller: Caller): Promise<RestResponse> => ({
     status: 200,
     body: { proposals: await votes.list(caller) },
@@ -112,7 +122,7 @@ export function proposalRoutes(votes: ProposalVotes): RestRoute[] {
       fields: {
         payees: 'New payees. A name that exists gets the new address.',
         remove: 'The names of payees to remove.',
-        file: 'Instead, the bytes of a CSV file in base64. It has the columns name and address, and can have a column action with the value remove.',
+        file: 'Instead, the bytes of a CSV file in base64. It has the columns name and address, and can have a column action with the value remove. A row with another chainId is refused.',
         edits: 'Instead, the edits of a dry run. They are refused if they would now do something else.',
         dryRun: 'Returns the edits without proposing them.',
       },
@@ -120,7 +130,7 @@ export function proposalRoutes(votes: ProposalVotes): RestRoute[] {
         200: { description: 'The result of a dry run, or nothing would change.', body: payeeReview },
         202: { description: 'The proposal waits for administrators.', body: payeeReview },
       },
-      handle: (request) => propose(votes, request).catch(throwDatabaseError),
+      handle: (request) => propose(votes, chainId(), request).catch(throwDatabaseError),
     }),
     route({
       ...ACCESS,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { readPayeeSheet } from './sheet.ts';
 
 const ADDRESS = `0x${'ac'.repeat(20)}`;
-const read = (text: string | Buffer) => readPayeeSheet(Buffer.from(text));
+const read = (text: string | Buffer) => readPayeeSheet(Buffer.from(text), 1337n);
 
 function reasonsOf(text: string | Buffer): string[] {
   try {
@@ -53,4 +53,11 @@ test.each<[string, string | Buffer, string[]]>([
   ['an unknown action', `name,address,action\nAcme,${ADDRESS},remvoe`, ['invalid_action']],
 ])('refuses a file with %s', (_, file, reasons) => {
   expect(reasonsOf(file)).toEqual(reasons);
+});
+
+test("refuses the rows of Safe's address book that are for another chain, with their lines", () => {
+  const rows = ['1337', '1', '0x539', '', 'gno'].map((chain, n) => `${ADDRESS},Payee ${n},${chain}`);
+  const { requested, errors } = read(['address,name,chainId', ...rows].join('\n'));
+  expect(requested.map(({ line }) => line)).toEqual([2, 4, 5]);
+  expect(errors).toMatchObject([3, 6].map((line) => ({ line, column: 'chainId', reason: 'other_chain' })));
 });

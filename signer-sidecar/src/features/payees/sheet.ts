@@ -1,6 +1,7 @@
 /** Reads the payees of a spreadsheet. No row that may be a payee is skipped. */
 import { MAX_PAYEES } from '@quorum-operator/common/api/payees.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
+import { otherChains } from '../../base/chain-column.ts';
 import { payeesRefused, RpcError } from '../../base/errors.ts';
 import { quoted } from '../../base/file-problems.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
@@ -27,8 +28,9 @@ function tableOf(bytes: Buffer): Table {
 }
 
 /** @throws RpcError payees_refused if no row can be read */
-export function readPayeeSheet(bytes: Buffer): { requested: RequestedPayee[]; errors: FileProblem[] } {
-  const { titles, header, records } = tableOf(bytes);
+export function readPayeeSheet(bytes: Buffer, chainId: bigint): { requested: RequestedPayee[]; errors: FileProblem[] } {
+  const table = tableOf(bytes);
+  const { titles, header, records } = table;
   // Beside a column of wallet addresses, "Address" is a postal address.
   const withoutAddress = header.cells.map((cell) => (plainName(cell) === 'address' ? undefined : columnOf(cell)));
   const columns = withoutAddress.includes('address') ? withoutAddress : header.cells.map(columnOf);
@@ -47,7 +49,8 @@ export function readPayeeSheet(bytes: Buffer): { requested: RequestedPayee[]; er
   if (rows.length === 0) throw refusal('no_rows', 'the file has no payees', 'Add a row below the header.');
   if (rows.length > MAX_ROWS)
     throw refusal('too_many_rows', `the file has more than ${MAX_ROWS.toLocaleString('en')} rows`, 'Split the file.');
-  const read = rows.map((row) => rowOf(row, columns));
+  const foreign = new Map(otherChains(table, chainId).map((problem) => [problem.line, problem]));
+  const read = rows.map((row) => foreign.get(row.line) ?? rowOf(row, columns));
   return { requested: read.filter((row) => 'name' in row), errors: read.filter((row) => 'reason' in row) };
 }
 

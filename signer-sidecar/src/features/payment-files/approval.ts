@@ -33,7 +33,7 @@ export async function requestApproval(
   { rows, totals, payer }: Due,
   rule: FileRule,
   file: ParsedFile,
-  accepted: readonly DoubtReason[],
+  { accepted, policyVersion }: { accepted: readonly DoubtReason[]; policyVersion: string | undefined },
 ): Promise<FileApproval | undefined> {
   const { account, privacy, sendReference } = rows[0]!;
   const { address } = account;
@@ -60,6 +60,7 @@ export async function requestApproval(
       ...approval,
       idempotencyKey: undefined,
       expiresAfterMinutes,
+      policyVersion,
     });
     await insertFile(queries, approval, rows);
     const due = new Set(rows);
@@ -70,7 +71,7 @@ export async function requestApproval(
       file.warnings.filter(({ line }) => !paid.has(line!)),
     );
     const verdict = {
-      policyVersion: context.policies!.engine.snapshot()?.hash,
+      policyVersion,
       result: 'allowed' as const,
       rules: [...rules, `policy ${rule.policy}`, ...acceptanceRules(accepted)],
     };

@@ -56,7 +56,8 @@ export class ApprovedRun {
   ) {
     this.#context = context;
     this.#request = request;
-    this.#payer = { ...payer, accept: request.accepted, stopWaiting: this.#stopping.signal };
+    const { accepted: accept, reviewedVersion } = request;
+    this.#payer = { ...payer, accept, reviewedVersion, stopWaiting: this.#stopping.signal };
     this.done = this.#run(budget);
   }
 

@@ -13,6 +13,7 @@ const SHUTDOWN_MS = 3_000;
 
 export interface FileContext extends SigningContext {
   readonly approvedRuns: ApprovedRuns;
+  readonly chainConfig: { readonly chainId: number };
 }
 
 /** The approved files that this gateway is paying. */

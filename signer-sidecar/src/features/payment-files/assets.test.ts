@@ -26,7 +26,7 @@ test.each([
     ...cells.split('|').map((cell, at) => `Acme,1,${cell},r${at}`),
   ];
   const paid = { token: /^[A-Z]/.test(symbol) ? TOKEN : undefined, symbol };
-  const { rows } = readSheet(Buffer.from(lines.join('\n')));
+  const { rows } = readSheet(Buffer.from(lines.join('\n')), 1337n);
 
   const { errors, warnings } = compareAssets(rows.map(({ line, assets = [] }) => ({ line, cells: assets, ...paid })));
 

@@ -8,6 +8,8 @@ import type { FileApproval } from '../approvals/approval.ts';
 import { asRequester } from '../approvals/approvals.ts';
 import { setRequirement } from '../approvals/rows.ts';
 import { countedVotes, isFullyApproved } from '../approvals/state.ts';
+import { currentVersion, loadHistory } from '../payees/past.ts';
+import { assertReviewed } from '../payees/reviews.ts';
 import { reasonsOf, refuseUnaccepted } from '../payments/acceptance.ts';
 import { digestOf, totalsOf } from '../payments/file.ts';
 import { withTextDoubts } from '../payments/file-warnings.ts';
@@ -46,6 +48,9 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
   // 1. Find the unpaid rows, and their approval request.
   const { run: resumed, rows, errors: found, isStarted, isSimulated } = await resume(context, file, options);
   const { request } = resumed;
+  // Signing checks each row again.
+  if (!request && !isStarted)
+    assertReviewed(context, caller.reviewedVersion, () => rows.map(({ recipient }) => recipient));
   const isApproved = request !== undefined && isFullyApproved(request);
   const due: Due = {
     rows,
@@ -95,7 +100,7 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
     if (isApproved) await setRequirement(context.store, request.id, rule!);
     const stored = isApproved
       ? { ...request, required: rule! }
-      : (request ?? (await requestApproval(context, due, rule!, file, reasonsOf(doubts))));
+      : (request ?? (await requestApproval(context, due, rule!, file, { ...run, accepted: reasonsOf(doubts) })));
     if (stored === undefined) return payFile(context, file, options);
     return fileView(context, { ...run, request: stored }, { state: 'awaiting_approval' });
   }
@@ -129,6 +134,8 @@ interface Resumed extends Omit<Coverage, 'request'> {
 }
 
 async function resume(context: FileContext, file: ParsedFile, { caller, runId, approved }: Options): Promise<Resumed> {
+  const policyVersion = currentVersion(context);
+  await loadHistory(context, [caller.reviewedVersion]);
   const now = await databaseTime(context.store);
   const id = { since: now, ...runId, digest: digestOf(file.rows).slice(0, 32) };
   if (runId !== undefined && file.errors.length > 0) throw fileRefused(inOrder(file.errors));
@@ -159,7 +166,7 @@ async function resume(context: FileContext, file: ParsedFile, { caller, runId, a
     : await coverageOf(context, caller, file, unpaid, runId?.approvalId);
   const isSimulated = isStarted || (runId !== undefined && now - id.since < SIMULATION_AGE);
   return {
-    run: { id, file, caller, request, results },
+    run: { id, file, caller, request, results, policyVersion },
     rows,
     errors: [...conflicts, ...errors],
     isStarted,

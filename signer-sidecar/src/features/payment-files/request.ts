@@ -59,6 +59,7 @@ export const fileBody = transferBody
     mandatoryFor: true,
     sendReference: true,
     accept: true,
+    reviewedVersion: true,
   })
   .extend({
     file: z
@@ -101,12 +102,12 @@ export interface ParsedFile extends Omit<Sheet, 'rows'> {
   readonly rows: readonly FileRow[];
 }
 
-export function sheetOf({ file, rows = [], decimalMark }: FileBody): Sheet {
+export function sheetOf({ file, rows = [], decimalMark }: FileBody, chainId: bigint): Sheet {
   const token = rows.some((row) => row.token) ? '' : undefined;
   const sheet =
     file === undefined
       ? { rows: rows.map((row, at) => ({ line: at + 1, token, ...row })), errors: [], warnings: [] }
-      : readSheet(Buffer.from(file, 'base64'), decimalMark);
+      : readSheet(Buffer.from(file, 'base64'), chainId, decimalMark);
   if (sheet.rows.length + sheet.errors.length > 0) return sheet;
   throw unreadable('no_rows', 'the file has no payments', 'Add a row below the header.');
 }

@@ -5,9 +5,10 @@ import type { FileProblem, RowResult } from '@quorum-operator/common/contracts/p
 import type { Caller } from '../../base/caller.ts';
 import { type RpcError, referenceConflict, unconfirmed } from '../../base/errors.ts';
 import { quoted } from '../../base/file-problems.ts';
+import { payeeFields } from '../payees/past.ts';
 import { transactionAccess } from '../payments/access.ts';
 import type { FileRow } from '../payments/file.ts';
-import { signedBytes, type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
+import { momentOf, signedBytes, type TransactionView, transactionsByIds } from '../payments/history-rows.ts';
 import { holderText } from '../payments/holder.ts';
 import { storeOutcome } from '../payments/outcome-rows.ts';
 import { outcomesOf, type TransferOutcome } from '../payments/outcomes.ts';
@@ -21,7 +22,8 @@ import type { Attempt } from './rows.ts';
 const AT_ONCE = 1_000;
 const IN_FLIGHT = 8;
 
-export interface Result extends Pick<RowResult, 'state' | 'transactionId' | 'hash' | 'received'> {
+export interface Result
+  extends Pick<RowResult, 'state' | 'transactionId' | 'hash' | 'received' | 'recipientName' | 'formerPayee'> {
   /** Why a row that has a transaction is not paid. */
   readonly problem?: FileProblem;
 }
@@ -67,6 +69,7 @@ export async function resultsOf(
       const isVisible = transactionAccess(context, caller, view, id) === 'full';
       results.set(row, {
         ...result,
+        ...(result.state !== 'unpaid' && payeeFields(context, row.recipient, momentOf(view))),
         transactionId: id,
         ...(isVisible ? { hash: view.hash } : { received: undefined }),
       });

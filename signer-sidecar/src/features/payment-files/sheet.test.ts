@@ -7,7 +7,7 @@ const CLEAN = `${HEADER}${A},12.50,ACME 4711\n${B},1300,Müller – 17\n`;
 const GERMAN = `Receiver;Amount;Reference\r\n${A};12,50;ACME 4711\r\n${B};1 300;Müller – 17\r\n;;\r\n`;
 const utf16 = (text: string) => Buffer.from(text, 'utf16le');
 
-const read = (file: string | Buffer) => readSheet(Buffer.from(file));
+const read = (file: string | Buffer) => readSheet(Buffer.from(file), 1337n);
 function errorsOf(file: string | Buffer) {
   const brief = ({ errors }: Sheet) =>
     errors.map(({ line, column, reason }) => [line, column, reason].filter(Boolean).join(' '));
@@ -169,12 +169,12 @@ test.each([
 test('reads by a stated decimal mark, and refuses an amount that contradicts it', () => {
   const file = Buffer.from(withAmounts(['1.250', '12,5'], ','));
 
-  expect(readSheet(file, 'comma')).toMatchObject({
+  expect(readSheet(file, 1337n, 'comma')).toMatchObject({
     rows: [{ amount: '1250' }, { amount: '12.5' }],
     errors: [],
     warnings: [],
   });
-  expect(readSheet(file, 'point')).toMatchObject({
+  expect(readSheet(file, 1337n, 'point')).toMatchObject({
     rows: [{ amount: '1.250' }, {}],
     errors: [{ line: 3, reason: 'mixed_formats' }],
   });
@@ -184,5 +184,12 @@ test('ignores a payee column beside a recipient column', () => {
   expect(read(`Payee,${HEADER}Acme,${A},1,a`)).toMatchObject({
     rows: [{ recipient: A }],
     warnings: [{ reason: 'ignored_columns' }],
+  });
+});
+
+test('refuses a row that is for another chain', () => {
+  expect(read('recipient,amount,reference,Chain ID\nAcme,1,a,1337\nAcme,1,b,100')).toMatchObject({
+    errors: [{ line: 3, reason: 'other_chain' }],
+    warnings: [],
   });
 });

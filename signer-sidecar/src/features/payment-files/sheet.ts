@@ -2,6 +2,7 @@
 import { type FileProblem, MAX_FILE_ROWS } from '@quorum-operator/common/contracts/payment-file.ts';
 import { type DecimalMark, MAX_AMOUNT_LENGTH, readingsOf } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { parseQuantity } from '../../base/amount.ts';
+import { isChainColumn, otherChains } from '../../base/chain-column.ts';
 import { fileRefused } from '../../base/errors.ts';
 import { quoted, unreadable } from '../../base/file-problems.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
@@ -29,7 +30,7 @@ const EXPORT_COLUMNS = ['amountdecimal', 'amounttext', 'decimals', 'policyversio
 const TOTAL = /^((grand |sub-?)?total(s|e|t)?|totaal|(gesamt)?summe|gesamt|sum(m?a)?|somme|合計|合计)( ?\(.*\))? ?:?$/i;
 
 /** @throws RpcError file_refused if no row can be read */
-export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
+export function readSheet(bytes: Buffer, chainId: bigint, decimalMark?: DecimalMark): Sheet {
   const table = readTable(bytes, PAYMENT_HEADER);
   const columns = columnsOf(table);
   const assetColumns = assetColumnsOf(table, columns);
@@ -45,7 +46,7 @@ export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
     const assets = named.length > 0 ? named : undefined;
     return { line, recipient: cell('recipient'), amount: cell('amount'), reference: cell('reference'), token, assets };
   };
-  const errors = table.titles.map(cellsOf).flatMap(aboveHeader);
+  const errors = [...table.titles.map(cellsOf).flatMap(aboveHeader), ...otherChains(table, chainId)];
   const payments: Cells[] = [];
   const totals: Cells[] = [];
   for (const record of table.records) {
@@ -70,7 +71,9 @@ export function readSheet(bytes: Buffer, decimalMark?: DecimalMark): Sheet {
       reference: taken('reference', intact(row.reference)),
     };
   });
-  const ignored = table.header.cells.filter((_, at) => !columns[at] && !assetColumns.some((each) => each.at === at));
+  const ignored = table.header.cells.filter(
+    (name, at) => !columns[at] && !isChainColumn(name) && !assetColumns.some((each) => each.at === at),
+  );
   return { rows, errors, warnings: [...ignoredColumns(ignored), ...wrongTotal(totals.at(-1), rows)] };
 }
 

@@ -24,6 +24,8 @@ export interface Run {
   readonly request: FileApproval | undefined;
   /** Absent if they have not been read. */
   readonly results: ReadonlyMap<FileRow, Result> | undefined;
+  /** The version that was in force before any payee was named. */
+  readonly policyVersion: string | undefined;
   /** The doubts about the rows that were unpaid when this request began. */
   readonly doubts?: readonly Doubt[];
 }
@@ -112,5 +114,12 @@ export async function fileView(
   const progress = await progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(unpaid) }, rule);
   const rows = file.rows.map((row) => Object.assign(rowView(context, row), resultOf(row), { problem: undefined }));
   const warnings = await fileWarnings(context, file, unpaid, run.doubts ?? [], run.request?.accepted ?? caller.accept);
-  return { ...progress, state, rows, warnings, nextStep: state === 'paid' ? undefined : progress.nextStep };
+  return {
+    ...progress,
+    state,
+    policyVersion: run.policyVersion,
+    rows,
+    warnings,
+    nextStep: state === 'paid' ? undefined : progress.nextStep,
+  };
 }

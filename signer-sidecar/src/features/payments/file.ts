@@ -4,7 +4,8 @@ import type { FileTotal, RowResult } from '@quorum-operator/common/contracts/pay
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
 import { mistakenRecipient } from '@quorum-operator/common/policies/recipients.ts';
-import { payeeName } from '../payees/names.ts';
+import { payeeFields } from '../payees/past.ts';
+import type { Moment } from '../payees/timeline.ts';
 import type { ViewContext } from './context.ts';
 import type { Transfer } from './transfer.ts';
 
@@ -63,16 +64,20 @@ export function totalViews({ units }: Pick<ViewContext, 'units'>, totals: Counts
   );
 }
 
-/** Call `totalViews` first, which reads the tokens' units. */
+/**
+ * Call `totalViews` first, which reads the tokens' units.
+ * @param moment absent for a row that is still to be decided
+ */
 export function rowView(
   context: ViewContext,
   { line, recipient, token, amount, reference }: FileRow,
+  moment?: Moment,
 ): Omit<RowResult, 'state'> {
   const amountText = formatAmount(amount, context.units.known(token));
   return {
     line,
     recipient,
-    recipientName: payeeName(context, recipient),
+    ...payeeFields(context, recipient, moment),
     token,
     amount: String(amount),
     amountText,

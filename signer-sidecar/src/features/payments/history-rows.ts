@@ -5,6 +5,8 @@ import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import { inLineage } from '../accounts/lineages.ts';
+import { versionOf } from '../payees/history-rows.ts';
+import type { Moment, Window } from '../payees/timeline.ts';
 import { ofApproval, STATUS } from '../transactions/rows.ts';
 
 /**
@@ -51,6 +53,11 @@ export interface TransactionView extends Payment {
   unit?: Unit;
 }
 
+export const momentOf = ({ policyVersion, history }: Pick<TransactionView, 'policyVersion' | 'history'>): Moment => ({
+  policyVersion,
+  at: history.find(({ state }) => state === 'signed')?.at,
+});
+
 /** Amounts are decimal strings, and times RFC 3339. `user` and `approver` are subjects. `token` may be `native`. */
 type Filters = Partial<Record<keyof typeof FILTERS, string | undefined>>;
 
@@ -92,6 +99,34 @@ export interface Page extends Filters {
   state?: TransactionState | undefined;
   /** Selects only transfers. */
   payments?: boolean;
+  /** Selects the payments to one payee. */
+  payee?: PayeePayments | undefined;
+  /** Selects the payments to these payees, and those whose reference has `text` in any letter case. */
+  search?: (PayeePayments & { readonly text: string }) | undefined;
+}
+
+export interface PayeePayments {
+  readonly organization: string;
+  readonly windows: readonly Window[];
+}
+
+/** @param bind returns the placeholder of a value */
+function paidTo({ organization, windows }: PayeePayments, bind: (value: unknown) => string): string {
+  const toAny = (some: readonly Window[]): string =>
+    `recipient = ANY (${bind(some.map(({ address }) => address))}::text[])`;
+  const shared = windows.filter(({ from, to }) => from > 0 || to !== undefined);
+  if (shared.length === 0) return toAny(windows);
+  // Only a payment to an address of several payees needs its version.
+  return `(${toAny(windows)} AND (NOT ${toAny(shared)} OR EXISTS (
+    SELECT FROM json_to_recordset(${bind(JSON.stringify(shared))}::text::json) AS w (address text, "from" integer, "to" integer)
+    WHERE w.address = recipient AND int4range(w."from", w."to") @> ${versionOf(bind(organization))})))`;
+}
+
+/** Returns a regular expression, because ILIKE ignores the case of letters beyond ASCII only in some locales. */
+function anyCase(text: string): string {
+  const escaped = (letters: string): string => letters.replace(/[^\w\P{ASCII}]/gu, '\\$&');
+  const spellings = (letter: string): string[] => [...new Set([letter, letter.toLowerCase(), letter.toUpperCase()])];
+  return [...text.normalize('NFC')].map((letter) => `(?:${spellings(letter).map(escaped).join('|')})`).join('');
 }
 
 const COLUMNS = `id, hash, address, nonce, ${STATE} AS status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
@@ -142,7 +177,7 @@ export async function transactionsByIds(queries: Queries, ids: readonly string[]
 export async function listTransactions(
   queries: Queries,
   owner: AuditActor | undefined,
-  { limit, payments, ...filters }: Page,
+  { limit, payments, payee, search, ...filters }: Page,
 ): Promise<TransactionView[]> {
   const parameters: unknown[] = [limit];
   const conditions = ["purpose = 'request'", ...(payments ? ['transaction_id IS NOT NULL'] : [])];
@@ -155,6 +190,9 @@ export async function listTransactions(
     where('issuer = ?', owner?.issuer);
     where('subject = ?', owner?.subject);
   }
+  const bind = (value: unknown): string => `$${parameters.push(value)}`;
+  if (payee) conditions.push(paidTo(payee, bind));
+  if (search) conditions.push(`(reference ~ ${bind(anyCase(search.text))} OR ${paidTo(search, bind)})`);
   if (!UUID.test(filters.before ?? '')) filters.before = undefined;
   for (const [name, sql] of Object.entries(FILTERS)) where(sql, filters[name as keyof Filters]);
   const rows = await queries.query<Record<string, unknown>>(

@@ -3,17 +3,19 @@ import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Caller } from '../../base/caller.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
-import { payeeName } from '../payees/names.ts';
+import { payeeFields } from '../payees/past.ts';
 import { restrictedTransaction, transactionAccess } from './access.ts';
 import type { OutcomeContext, ViewContext } from './context.ts';
 import { UNRECORDED } from './file.ts';
-import { type TransactionView, transactionById } from './history-rows.ts';
+import { momentOf, type TransactionView, transactionById } from './history-rows.ts';
 
-type Terms = Pick<TransactionView, 'token' | 'recipient' | 'amount' | 'unit'>;
+type Terms = Pick<TransactionView, 'token' | 'recipient' | 'amount' | 'unit' | 'policyVersion'> &
+  Partial<Pick<TransactionView, 'history'>>;
 
 /** Returns text such as "12.50 EURT to 0x… (Acme)". Read the token's unit first. */
-export function termsText(context: ViewContext, { token, recipient, amount, unit }: Terms): string {
-  const name = payeeName(context, recipient);
+export function termsText(context: ViewContext, terms: Terms): string {
+  const { token, recipient, amount, unit, history } = terms;
+  const name = payeeFields(context, recipient, history && momentOf({ ...terms, history })).recipientName;
   const sum = amount ? formatAmount(BigInt(amount), unit ?? context.units.known(token)) : UNRECORDED;
   return `${sum} to ${recipient ?? 'an unrecorded recipient'}${name ? ` (${name})` : ''}`;
 }

@@ -1,9 +1,11 @@
 /** The fields of REST responses that are written for people. None of them decides what is signed. */
-import { payeeNameField } from '@quorum-operator/common/contracts/payees.ts';
+import { recipientFields } from '@quorum-operator/common/contracts/payee-fields.ts';
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { z } from 'zod';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
-import { knownPayees, payeeName } from '../payees/names.ts';
+import { knownPayees } from '../payees/names.ts';
+import { type PayeeFields, payeeFields } from '../payees/past.ts';
+import type { Moment } from '../payees/timeline.ts';
 import type { ViewContext } from './context.ts';
 import { type ReviewedTransfer, type Warning, warningsField, warningsOf } from './warnings.ts';
 
@@ -19,7 +21,7 @@ export const unitFields = {
 };
 
 export const amountFields = { amountText: textOf('amount').optional(), ...unitFields };
-export const reviewFields = { ...amountFields, recipientName: payeeNameField, warnings: warningsField };
+export const reviewFields = { ...amountFields, ...recipientFields, warnings: warningsField };
 export const movedFields = {
   receivedText: textOf('received').optional(),
   debited: z.string().optional().meta({
@@ -57,17 +59,20 @@ export async function withAmountText<Item extends Amounts>(
   return item.amount === undefined ? item : { ...item, ...readable(item, unit ?? (await units.read(item.token))) };
 }
 
-/** Returns `reviewFields` and `receivedText`. Never rejects. */
+/**
+ * Returns `reviewFields` and `receivedText`. Never rejects.
+ * @param moment absent for a payment that is still to be decided
+ */
 export async function review(
   context: ViewContext,
   transfer: ReviewedTransfer & Amounts,
-): Promise<Readable & { recipientName: string | undefined; warnings: Warning[] }> {
+  moment?: Moment,
+): Promise<Readable & PayeeFields & { warnings: Warning[] }> {
   const unit = transfer.unit ?? (await context.units.read(transfer.token));
-  return {
-    ...readable(transfer, unit),
-    recipientName: payeeName(context, transfer.recipient),
-    warnings: warningsOf(transfer, unit, knownPayees(context)),
-  };
+  const payee = payeeFields(context, transfer.recipient, moment);
+  const isOwn = context.accounts.known().some(({ address }) => address === transfer.recipient);
+  const needsName = !isOwn && (knownPayees(context) ?? payee.formerPayee) !== undefined;
+  return { ...readable(transfer, unit), ...payee, warnings: warningsOf(transfer, unit, needsName ? payee : undefined) };
 }
 
 function readable({ token, amount, received, debited }: Amounts, unit: Unit | undefined): Readable {

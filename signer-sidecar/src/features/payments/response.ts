@@ -13,12 +13,13 @@ import {
   transactionRejected,
   unconfirmed,
 } from '../../base/errors.ts';
+import type { Moment } from '../payees/timeline.ts';
 import { strandedStep } from '../transactions/next-step.ts';
 import { markMined, type StoredTransaction } from '../transactions/rows.ts';
 import { asAccepted } from './acceptance.ts';
 import type { PaymentContext } from './context.ts';
 import { feeFields, feesOf } from './fees.ts';
-import { type TransactionView, transactionById } from './history-rows.ts';
+import { momentOf, type TransactionView, transactionById } from './history-rows.ts';
 import { storedOutcomes } from './outcome-rows.ts';
 import { currentOutcome, outcomeOfReceipt, partyOf, type SentPayment, type TransferOutcome } from './outcomes.ts';
 import { paymentFields } from './payment-fields.ts';
@@ -57,8 +58,11 @@ export const transferResponse = z
     ...feeFields,
   })
   .meta({ id: 'TransferAnswer' });
-/** `unit` is the recorded one, from which `review` writes the amounts. */
-export type TransferResponse = z.output<typeof transferResponse> & { unit?: Unit | undefined };
+/** `unit` is the recorded one, from which `review` writes the amounts. `signed` is set for an earlier payment. */
+export type TransferResponse = z.output<typeof transferResponse> & {
+  unit?: Unit | undefined;
+  signed?: Moment | undefined;
+};
 
 export type ResponseTo<Paid> = Paid extends Transfer ? TransferResponse : Omit<TransferResponse, 'receiver' | 'amount'>;
 
@@ -115,9 +119,10 @@ export async function awaitTransfer(
   const finished =
     (sent.fresh ? undefined : await finishedEarlier(context, payment, view).catch(() => undefined)) ??
     (await awaitOutcome(context, payment, wait, stopWaiting));
+  const recorded = view && { unit: view.unit, signed: momentOf(view) };
   if (finished === undefined || finished.outcome === 'unknown') {
     await briefly(context.sender.recordSent(id));
-    return { ...response, unit: view?.unit, ...(!finished && strandedStep(context, response.account)) };
+    return { ...response, ...recorded, ...(!finished && strandedStep(context, response.account)) };
   }
   const { outcome, received, debited, settlement, receipt, inDoubt } = finished;
   const transaction = {
@@ -125,7 +130,7 @@ export async function awaitTransfer(
     state: 'mined' as const,
     ...(receipt && (await recordMined(context, payment, receipt))),
   };
-  if (outcome === 'moved') return { ...transaction, received, debited, unit: view?.unit };
+  if (outcome === 'moved') return { ...transaction, received, debited, ...recorded };
   if (outcome === 'not_moved') throw notMoved({ transaction, settlement });
   if (outcome === 'unconfirmed') throw unconfirmed(inDoubt ? { ...transaction, state: 'replaced' } : transaction);
   if (transfer.amount === undefined) throw reverted(REASON_ERASED, { transaction });

@@ -4,6 +4,7 @@ import { tokenCallData } from '../../adapters/geth/erc20.ts';
 import type { FileShare, TransactionIntent } from '../../base/intent.ts';
 import type { PrivateArgs } from '../../base/private-args.ts';
 import type { Account } from '../accounts/accounts.ts';
+import type { Moment } from '../payees/timeline.ts';
 import type { TransactionRequest } from '../transactions/fields.ts';
 import { intentOf } from '../transactions/request.ts';
 import type { OutcomeContext } from './context.ts';
@@ -25,6 +26,8 @@ export interface Transfer {
   readonly share?: FileShare | undefined;
   /** Set for a file's row that was examined together with the others. */
   readonly doubts?: readonly Doubt[] | undefined;
+  /** Set for a stored request. */
+  readonly requested?: Moment | undefined;
   /** Tells a transfer from a call in `Signable`. */
   readonly call?: undefined;
 }
@@ -49,6 +52,7 @@ export interface CallRequest {
   /** The coin that the call sends, in wei. */
   readonly amount: bigint;
   readonly privacy: PrivateArgs | undefined;
+  readonly requested?: Transfer['requested'];
 }
 
 /** A request that the REST API can sign. */
@@ -70,6 +74,14 @@ export function transferIntent(signable: Signable): TransactionIntent {
   return signable.call === undefined
     ? { ...intent, isTransfer: true, reference: signable.reference, file: signable.share }
     : { ...intent, isCall: true, creation: signable.call.creation };
+}
+
+/** Returns a transaction's receiver, and the words of its data that can be addresses. */
+export function addressesIn({ to, data }: { readonly to?: string | undefined; readonly data: string }): Set<string> {
+  // A call's words follow its selector, and those of a constructor follow code of any length.
+  const words = data.slice(2 + ((data.length - 2) % 64)).match(/.{64}/g) ?? [];
+  const inData = words.filter((word) => word.startsWith('0'.repeat(24))).map((word) => `0x${word.slice(24)}`);
+  return new Set([to ?? [], inData].flat());
 }
 
 /** Returns the nodes that have the token's state. */

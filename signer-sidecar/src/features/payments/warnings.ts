@@ -1,6 +1,8 @@
 import { acceptedField, DOUBT_REASONS, earlierFields } from '@quorum-operator/common/contracts/doubts.ts';
 import { formatAmount, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
+import { formerText } from '@quorum-operator/common/formats/former-payee.ts';
 import { z } from 'zod';
+import type { PayeeFields } from '../payees/past.ts';
 
 const warningSchema = z
   .strictObject({
@@ -42,14 +44,10 @@ export interface ReviewedTransfer {
 
 /**
  * @param unit undefined if no node could supply it
- * @param payees the payees' names by address, if the signer uses payees
+ * @param payee absent if the signer uses no payees, or the recipient is one of its own keys
  */
-export function warningsOf(
-  transfer: ReviewedTransfer,
-  unit: Unit | undefined,
-  payees?: ReadonlyMap<string, string>,
-): Warning[] {
-  return [amountWarning(transfer, unit), ownAccountWarning(transfer), payeeWarning(transfer, payees)].filter(
+export function warningsOf(transfer: ReviewedTransfer, unit: Unit | undefined, payee?: PayeeFields): Warning[] {
+  return [amountWarning(transfer, unit), ownAccountWarning(transfer), payee && payeeWarning(payee)].filter(
     (each) => each !== undefined,
   );
 }
@@ -77,7 +75,9 @@ function ownAccountWarning({ account, recipient, operation, reference }: Reviewe
   return { reason: 'own_account', message: 'The recipient is the paying account. Nobody else is paid.' };
 }
 
-function payeeWarning({ recipient }: ReviewedTransfer, payees?: ReadonlyMap<string, string>): Warning | undefined {
-  if (payees === undefined || payees.has(recipient)) return undefined;
-  return { reason: 'unknown_payee', message: 'The recipient is not a declared payee. Check the whole address.' };
+/** A replaced address is a doubt. */
+function payeeWarning({ recipientName, formerPayee }: PayeeFields): Warning | undefined {
+  if (formerPayee ? formerPayee.newAddress !== undefined : recipientName !== undefined) return undefined;
+  const fact = formerPayee ? formerText(formerPayee) : 'The recipient is not a declared payee.';
+  return { reason: 'unknown_payee', message: `${fact} Check the whole address.` };
 }

@@ -1,5 +1,6 @@
 import { hash as digest } from 'node:crypto';
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
+import { appendVersion, type Head, NO_HEAD } from '../../adapters/store/migrations/0053-payee-spans.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { PayeeHistory } from '../payees/history.ts';
@@ -18,10 +19,11 @@ export class PolicyHistory {
   readonly #source: Source;
   readonly #unstored = new Map<string, PolicySnapshot>();
   #storedHash: string | undefined;
+  #storing: { hash: string; done: Promise<void> } | undefined;
   readonly #repeater = new Repeater();
 
   constructor(queries: Queries, organization: string, source: Source) {
-    this.payees = new PayeeHistory(queries, organization);
+    this.payees = new PayeeHistory(queries, organization, (snapshot) => this.store(snapshot));
     this.#queries = queries;
     this.#organization = organization;
     this.#source = source;
@@ -45,24 +47,44 @@ export class PolicyHistory {
     const current = this.#source.snapshot();
     if (current !== undefined) this.#unstored.set(current.hash, current);
     for (const snapshot of [...this.#unstored.values()]) {
+      const isNew = snapshot.hash !== this.#storedHash;
       await this.store(snapshot);
       this.#unstored.delete(snapshot.hash);
+      // Spares the next payment the wait.
+      if (isNew && snapshot === this.#source.snapshot()) await this.payees.load(snapshot);
     }
   }
 
   /** @param queries must commit at once */
-  async store({ hash, document }: PolicySnapshot, queries: Queries = this.#queries): Promise<void> {
+  async store({ hash, document }: PolicySnapshot, queries?: Queries): Promise<void> {
     if (hash === this.#storedHash) return;
-    await storeVersion(queries, this.#organization, document);
-    this.#storedHash = hash;
+    // A caller within a transaction must not wait for another, which may be waiting for that transaction's connection.
+    if (queries === undefined && this.#storing?.hash === hash) return this.#storing.done;
+    const storing = { hash, done: storeVersion(queries ?? this.#queries, this.#organization, document) };
+    if (queries === undefined) this.#storing = storing;
+    try {
+      await storing.done;
+      this.#storedHash = hash;
+    } finally {
+      if (this.#storing === storing) this.#storing = undefined;
+    }
   }
 }
 
+/** Makes a document the newest version, unless it is that already. */
 export async function storeVersion(queries: Queries, organization: string, document: string): Promise<void> {
-  await queries.query(
-    'INSERT INTO policies (organization, hash, document) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING',
-    [organization, digest('sha256', document), document],
-  );
+  const hash = digest('sha256', document);
+  for (;;) {
+    const [newest] = await queries.query<Head & { hash: string }>(
+      `SELECT number, hash, CASE WHEN hash <> $2 THEN (SELECT coalesce(json_agg(json_build_object('position', position, 'entry', entry)
+           ORDER BY position), '[]') FROM payee_spans WHERE organization = $1 AND removed IS NULL) END AS spans,
+         (SELECT rest FROM policy_versions WHERE organization = $1 AND rest IS NOT NULL ORDER BY number DESC LIMIT 1)
+       FROM (SELECT number, hash FROM policy_versions WHERE organization = $1 ORDER BY number DESC LIMIT 1) AS newest`,
+      [organization, hash],
+    );
+    if (newest?.hash === hash || (await appendVersion(queries, newest ?? NO_HEAD, { organization, hash, document })))
+      return;
+  }
 }
 
 export async function policyVersion(

@@ -2,6 +2,7 @@
 
 import type { StatementDifference } from '@quorum-operator/common/contracts/statement.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
+import { signingOf } from '../payees/history-rows.ts';
 import { AUTHORIZATION_VIEW } from './authorization-rows.ts';
 import { combine, QUARTER_MS } from './combining.ts';
 import { type Holding, inChainOrder, type Posting, type SignerRecord } from './scan.ts';
@@ -20,7 +21,8 @@ export async function addRecords(queries: Queries, events: readonly Pick<Posting
   if (events.length === 0) return;
   const rows = await queries.query<SignerRecord & { hash: string }>(
     `SELECT wanted AS hash, id, (SELECT to_json(p) FROM (
-       SELECT token, recipient, amount::text, reference, operation FROM payments WHERE transaction_id = id) AS p) AS payment
+       SELECT token, recipient, amount::text, reference, operation FROM payments WHERE transaction_id = id) AS p) AS payment,
+       ${signingOf('record.id')} AS signed
      FROM unnest($1::text[]) AS wanted, LATERAL (
        (SELECT CASE WHEN purpose = 'request' THEN id END AS id FROM transactions WHERE hash = wanted ORDER BY status IN ('failed', 'replaced'))
        UNION ALL SELECT transaction_id FROM signed_hashes WHERE hash = wanted

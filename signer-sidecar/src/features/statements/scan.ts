@@ -3,6 +3,7 @@
 import type { StatementEntry } from '@quorum-operator/common/contracts/statement.ts';
 import { changeOf } from '@quorum-operator/common/formats/statement-rows.ts';
 import type { RpcHeader, RpcTransaction } from '../../adapters/geth/rpc-types.ts';
+import type { Moment } from '../payees/timeline.ts';
 
 /** The coin's `token`. */
 export const NATIVE = '';
@@ -46,6 +47,8 @@ export type Call = Pick<RpcTransaction, 'from' | 'to' | 'input'>;
 /** The signer's record of a transaction. */
 export interface SignerRecord {
   readonly id: string | null;
+  /** Absent or null if the transaction is unknown. */
+  readonly signed?: Moment | null;
   /** Null for a call that is no payment. `token` is null for the coin, and private terms may be null. */
   readonly payment: Record<'token' | 'recipient' | 'amount' | 'reference' | 'operation', string | null> | null;
 }

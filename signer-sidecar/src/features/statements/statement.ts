@@ -13,9 +13,9 @@ import type { Store } from '../../adapters/store/store.ts';
 import { tokenNotFollowed } from '../../base/errors.ts';
 import { ReaderGoneError } from '../../base/streamed-response.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { withPayeeNames } from '../payees/names.ts';
+import { loadHistory, withPayeeNames } from '../payees/past.ts';
 import { unitView } from '../payments/readable.ts';
-import { entryOf, isDecoy } from './entries.ts';
+import { entryOf, isDecoy, recordOf } from './entries.ts';
 import { addRecords, differencesIn, kindsAcross, lastPosting, postingsAfter } from './entry-rows.ts';
 import { followHoldings, type StatementContext } from './holdings.ts';
 import { atNode, heldAt, isLost } from './read.ts';
@@ -71,6 +71,10 @@ export async function writeStatement(
     const postings = await postingsAfter(store, scans, after, closing.block, PAGE);
     let text = '';
     await addRecords(store, postings);
+    await loadHistory(
+      context,
+      postings.map(({ record }) => record?.signed?.policyVersion),
+    );
     for (const posting of postings) {
       const entry = entryOf(posting, addresses);
       if (entry === undefined) continue;
@@ -78,7 +82,7 @@ export async function writeStatement(
       if (entry.unrecorded) counts.unrecorded += entry.count ?? 1;
       entry.balanceAfter = rowsTo(entry).at(-1)!.balance;
       if (isDecoy(posting) && !query.withDecoys) counts.hidden += entry.count ?? 1;
-      else text += format.entry(withPayeeNames(context, entry));
+      else text += format.entry(withPayeeNames(context, entry, recordOf(posting)?.signed ?? { at: entry.time }));
     }
     await write(text);
     // The embedded database never yields to other requests.

@@ -1,4 +1,5 @@
 import { acceptField } from '@quorum-operator/common/contracts/doubts.ts';
+import { reviewedVersionField } from '@quorum-operator/common/contracts/payee-fields.ts';
 import { COIN, type Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import { twoReadings } from '@quorum-operator/common/formats/decimal-mark.ts';
 import { z } from 'zod';
@@ -82,6 +83,7 @@ export const transferBody = z
         "Sends the reference with the transaction, so that the recipient's statement shows it. Needs reference and token. Every member can read the reference of a public transaction.",
     }),
     accept: acceptField,
+    reviewedVersion: reviewedVersionField,
     keyGenerated: z.boolean().optional().meta({
       description:
         'Set this if your program generated the Idempotency-Key, and would generate another when its user starts it again. Without a reference, the request is then compared with earlier ones, like one without a key.',

@@ -14,9 +14,13 @@ import { accountOfKey, hasPayload, mayRepeat, transactionOfKey } from '../transa
 import { hashOf } from '../transactions/request.ts';
 import type { TransferBody, TransferContext } from './request.ts';
 
-export const withChoices = (caller: Caller, body: Pick<TransferBody, 'accept' | 'keyGenerated'>): Caller => ({
+export const withChoices = (
+  caller: Caller,
+  body: Pick<TransferBody, 'accept' | 'reviewedVersion' | 'keyGenerated'>,
+): Caller => ({
   ...caller,
   accept: body.accept,
+  reviewedVersion: body.reviewedVersion,
   isKeyGenerated: body.keyGenerated,
 });
 

@@ -66,6 +66,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
   const authenticate = (caller: Caller, method: string): Promise<string[]> =>
     context.authorization.authenticate(caller, context.accounts.known()[0]!, { kind: 'message', method });
   const quorum = users && new Quorum(changes, users.organization);
+  const votes = proposalVotes({ ...changes, policies: context.policies, authenticate });
   // Reports, policies and the audit log get no names, because they are signed or hashed as they are.
   const routes = [
     named(accountRoutes(context, (caller) => freezeViews(store, readsAllPayments(caller)))),
@@ -82,7 +83,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     ledgerRoutes(store, organization, hasLedger),
     paymentFileRoutes(context),
     byConfirmedRules(payeeRoutes(context)),
-    quorum ? named(proposalRoutes(proposalVotes({ ...changes, policies: context.policies, authenticate }))) : [],
+    quorum ? named(proposalRoutes(votes, () => BigInt(context.chainConfig.chainId))) : [],
     policyRoutes(store, organization),
     named(replacementRoutes({ ...context, fillGaps: (account, nonce) => fillGaps(context, account, nonce) })),
     reportKey ? reportRoutes(context, organization, reportKey) : [],

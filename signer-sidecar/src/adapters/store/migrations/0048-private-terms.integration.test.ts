@@ -91,7 +91,7 @@ function afterMigration<T>(requests: Request[], settings: object, read: (queries
 /** Lists the tables that still have any of the terms, apart from the declared payees. */
 async function holders(queries: Queries): Promise<string[]> {
   const sql =
-    "SELECT tablename AS name FROM pg_tables WHERE schemaname = 'public' AND tablename <> 'policies' ORDER BY 1";
+    "SELECT tablename AS name FROM pg_tables WHERE schemaname = 'public' AND tablename <> 'policy_versions' ORDER BY 1";
   const found: string[] = [];
   for (const { name } of await queries.query<{ name: string }>(sql))
     if (TERMS.test(JSON.stringify(await queries.query(`SELECT t::text FROM ${name} t`)))) found.push(name);
