@@ -2,8 +2,11 @@ import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createGenesis } from '@quorum-operator/common/ethereum/genesis.ts';
 import { generateNodeKey } from '@quorum-operator/common/ethereum/node-key.ts';
+import { resolveGenesis } from '@quorum-operator/operator/controllers/consortium/genesis-source.ts';
+import { highestBlock } from '@quorum-operator/operator/controllers/consortium/highest-block.ts';
 import { gethPaths } from '@quorum-operator/operator/controllers/quorum-node/build/geth-flags.ts';
 import { sealFromFile } from '@quorum-operator/operator/controllers/quorum-node/build/seal-guard.ts';
+import { consortium, observe } from '@quorum-operator/operator/test/consortium/testing.ts';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { PlainNode } from './plain-node.ts';
 import { runPod } from './pod-process.ts';
@@ -33,7 +36,7 @@ async function network(validators: number, members: number) {
   };
   for (const node of nodes) await start(node, 0);
   for (const node of nodes) await expect.poll(() => node.head(), POLL).toBeGreaterThanOrEqual(4);
-  return { nodes, start, stop: (node: PlainNode) => stops.get(node)!() };
+  return { nodes, genesis, start, stop: (node: PlainNode) => stops.get(node)!() };
 }
 
 /** Updates the mounted ConfigMap, as the kubelet does. */
@@ -41,6 +44,15 @@ function setHeight(node: PlainNode, height: number): void {
   const folder = join(node.folder, gethPaths.peers);
   for (const file of readdirSync(folder).filter((name) => !name.endsWith('.json'))) rmSync(join(folder, file));
   for (const [file, text] of Object.entries(sealFromFile(height))) writeFileSync(join(folder, file), text);
+}
+
+/** Returns the height for a Consortium that has no status, and finds its imported genesis stored by another. */
+function restoredHeight(genesis: string, annotations: Record<string, string> = {}): number {
+  const restored = consortium({ chainId: 1337, genesis: { import: { genesis } } });
+  restored.metadata.annotations = annotations;
+  const base = observe(restored, { imported: { kind: 'text', text: genesis } });
+  const observation = { ...base, organizations: base.organizations.map((one) => ({ ...one, genesis })) };
+  return highestBlock(observation, resolveGenesis(observation))?.number ?? 0;
 }
 
 const loseVolume = (node: PlainNode) => rmSync(join(node.dataDirectory, 'geth'), { recursive: true });
@@ -104,6 +116,35 @@ describe.skipIf(!binary)("the seal guard of a validator's pod, with real GoQuoru
       await expect.poll(() => validator.head(), { ...POLL, interval: 50 }).toBeGreaterThan(0);
       expect((await hashOf(validator, 1)) === first).toBe(isGuarded);
       await expect.poll(() => validator.head(), POLL).toBeGreaterThan(height + 2);
+    },
+    TIMEOUT_MS,
+  );
+
+  it.runIf(isLong).each([
+    ['a member returns with the chain', true],
+    ['the loss is confirmed', false],
+  ])(
+    'holds four restored validators of an imported genesis, also after a restart, until %s (QUORUM_NIGHTLY)',
+    async (_, isCopied) => {
+      const { nodes, genesis, start, stop } = await network(4, 1);
+      const [validators, member] = [nodes.slice(0, 4), nodes[4]!];
+      await Promise.all(validators.map(stop));
+      const [height, first] = [await member.head(), await hashOf(member, 1)];
+      await stop(member);
+      validators.forEach(loseVolume);
+      for (const node of validators) await start(node, restoredHeight(genesis));
+      await Promise.all(validators.map((node) => expectHeldAt(node, 0)));
+      await Promise.all(validators.map(stop));
+      for (const node of validators) await start(node, restoredHeight(genesis));
+      await Promise.all(validators.map((node) => expectHeldAt(node, 0)));
+
+      const confirmed = restoredHeight(genesis, { 'quorum-operator.io/confirm-lost-blocks': '1' });
+      if (isCopied) await start(member, 0);
+      else for (const node of validators) setHeight(node, confirmed);
+      for (const node of validators) {
+        await expect.poll(() => node.head(), POLL).toBeGreaterThan(isCopied ? height + 1 : 1);
+        expect((await hashOf(node, 1)) === first).toBe(isCopied);
+      }
     },
     TIMEOUT_MS,
   );

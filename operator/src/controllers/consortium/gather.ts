@@ -30,6 +30,7 @@ import type { OperatorCa } from '../../domain/pki/operator-ca.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { bundleProblem } from '../../domain/pki/shared-bundles.ts';
 import { readObject } from '../../domain/read-object.ts';
+import { STORED_BY_ANNOTATION } from './build/genesis-config-map.ts';
 import { gatherCertManagerCa } from './cert-manager.ts';
 import { gatherRotation } from './gather-rotation.ts';
 import { GENESIS_VALIDATORS_KEY, parseGenesisValidators } from './genesis-validators.ts';
@@ -144,6 +145,7 @@ async function gatherOrganization(
     // A ConfigMap without the key counts as a damaged genesis, not as a missing one.
     genesis: genesis && (storedGenesis(genesis) ?? ''),
     isGenesisUnlabeled: genesis && genesis.metadata.labels?.[labels.managedBy] !== MANAGED_BY,
+    genesisStoredBy: genesis?.metadata.annotations?.[STORED_BY_ANNOTATION],
     storedForks: storedForks(deps, namespace, consortium.metadata.name),
     genesisValidators: parseGenesisValidators(genesis?.data?.[GENESIS_VALIDATORS_KEY]),
     keyAddresses: keyAddresses(deps, namespace),

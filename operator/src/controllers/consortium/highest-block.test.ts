@@ -7,6 +7,7 @@ import { CONFIRM_LOST_BLOCKS_ANNOTATION, requiredHeight } from '../../domain/con
 import { decide } from './decide.ts';
 import { resolveGenesis } from './genesis-source.ts';
 import { highestBlock } from './highest-block.ts';
+import type { ObservedNode, ObservedOrganization } from './observation.ts';
 import { statusOf } from './status.ts';
 
 const { certificatePem } = await createCa({ commonName: 'ca', now, days: 3650 });
@@ -84,5 +85,56 @@ describe('the height from which validators seal', () => {
   it('stays 1 for a Consortium that is younger than its genesis', () => {
     const restored = after('2027-01-01T00:00:00Z');
     expect(requiredHeight(after('2027-01-01T00:00:00Z', restored.status))).toBe(1);
+  });
+});
+
+describe('the height from which the validators of an imported genesis seal', () => {
+  const created = resolveGenesis(withCa(observe(), certificatePem));
+  const text = created.kind === 'known' ? created.text : '';
+  const subject = consortium({ genesis: { import: { genesis: text } } });
+  subject.metadata.uid = 'own';
+  const first = withCa(observe(subject, { imported: { kind: 'text', text } }), certificatePem);
+  const secret = (metadata: object) => ({ kind: 'Secret', metadata: { name: 'secret', ...metadata } });
+  const ours = { 'app.kubernetes.io/managed-by': 'quorum-operator' };
+  const [earlier, same] = ['2020-01-01T00:00:00Z', subject.metadata.creationTimestamp];
+  const restoredKey = secret({ annotations: { 'quorum-operator.io/restored-from': 'nightly' } });
+  const provisional = {
+    genesis: { sha256: created.kind === 'known' ? created.sha256 : '', configHash: '', chainId: 83210 },
+  };
+  const inUse = { genesis: { ...provisional.genesis, inUse: true } };
+
+  it.each<[string, Partial<ObservedOrganization>, Partial<ObservedNode>, ConsortiumStatus | undefined, number]>([
+    ['a first import', {}, {}, undefined, 0],
+    [
+      'a first import that has stored its genesis',
+      { genesis: text, genesisStoredBy: subject.metadata.uid },
+      {},
+      undefined,
+      0,
+    ],
+    [
+      'a first import that has created its CA',
+      { caSecret: secret({ labels: ours, creationTimestamp: same }) },
+      {},
+      undefined,
+      0,
+    ],
+    ["a first import with the user's CA", { caSecret: secret({ creationTimestamp: earlier }) }, {}, undefined, 0],
+    ['a first import during an upgrade', { genesis: text }, {}, provisional, 0],
+    ["another Consortium's genesis", { genesis: text, genesisStoredBy: 'other' }, {}, undefined, 1],
+    ['a genesis from the backup of an earlier release', { genesis: text }, {}, undefined, 1],
+    ['an exported CA', { caSecret: secret({ labels: ours, creationTimestamp: earlier }) }, {}, undefined, 1],
+    ['a restored key', {}, { keySecret: restoredKey }, undefined, 1],
+    ['a key that is restored before the first start', {}, { keySecret: restoredKey }, provisional, 1],
+    ['a key that is restored after the first start', {}, { keySecret: restoredKey }, inUse, 0],
+  ])('with %s', (_, organization, node, status, height) => {
+    const observation = {
+      ...first,
+      consortium: { ...subject, status },
+      organizations: first.organizations.map((one) => ({ ...one, ...organization })),
+      nodes: first.nodes.map((one) => ({ ...one, ...node })),
+    };
+    const genesis = resolveGenesis(observation);
+    expect([genesis.kind, highestBlock(observation, genesis)?.number ?? 0]).toEqual(['known', height]);
   });
 });

@@ -57,6 +57,8 @@ export interface ObservedOrganization {
   readonly genesis?: string | undefined;
   /** Whether that ConfigMap was restored by hand, without the label by which the other controllers watch it. */
   readonly isGenesisUnlabeled?: boolean | undefined;
+  /** UID of the Consortium that stored that ConfigMap, if it names one. */
+  readonly genesisStoredBy?: string | undefined;
   /** Transitions of all chain configurations stored in the namespace, as `forkKey` values. */
   readonly storedForks?: readonly string[] | undefined;
   /** `validators.json` of the genesis ConfigMap. */

@@ -76,7 +76,8 @@ async function performStep(deps: PerformDeps, consortium: Consortium, decision: 
     case 'genesis': {
       const { organization, namespace } = step;
       if (decision.genesis.kind !== 'known') return;
-      const configMap = genesisConfigMap({ consortium: name, organization, namespace }, genesisData(decision.genesis));
+      const scope = { consortium: name, organization, namespace };
+      const configMap = genesisConfigMap(scope, genesisData(decision.genesis), consortium.metadata.uid);
       const { created, object } = await deps.applier.createOnly(CONFIGMAPS, configMap, null);
       if (!created && storedGenesis(object) === decision.genesis.text) {
         const metadata = { resourceVersion: object.metadata.resourceVersion, labels: configMap.metadata.labels };

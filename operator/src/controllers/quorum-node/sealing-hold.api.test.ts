@@ -1,15 +1,17 @@
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import type { NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { CONFIGMAPS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, PODS, SECRETS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { nodeStatus, servingPodStatus } from '../../../test/quorum-node/testing.ts';
 import { applyDefaultAccount } from '../../../test/workload/namespace-setup.ts';
 import {
+  createAlphaNamespace,
   podOf,
   prepareCluster,
   startOperator,
@@ -109,4 +111,37 @@ it('holds the only validator after the loss of its volume, until the height is c
   await heightInPod().toEqual(['seal-from-3']);
   await expect.poll(async () => (await get(QUORUMNODES, NAME))?.status?.lastStop?.headVerified, POLL).toBe(true);
   expect(await peersHash()).toBe(lowered);
+});
+
+it('holds no validator at a first import, and holds it after the Consortium is restored', async () => {
+  const name = `${consortium}i`;
+  const imported = objectsIn(() => client, `${name}-alpha`);
+  const genesis = (await get(CONFIGMAPS, `${consortium}-genesis`))!.data!['genesis.json'];
+  const manifest = testConsortium(name, ['alpha']);
+  Object.assign(manifest.spec as object, { genesis: { import: { genesis } } });
+  const declare = () => client.create(CONSORTIUMS, manifest);
+  const height = () =>
+    expect.poll(async () => Object.keys((await imported.get(CONFIGMAPS, `${NAME}-peers`))?.data ?? {}), POLL);
+  await createAlphaNamespace(client, name);
+  const { data } = (await get(SECRETS, `${NAME}-nodekey`))!;
+  const metadata = { namespace: `${name}-alpha`, name: `${NAME}-nodekey` };
+  await client.create(SECRETS, { apiVersion: 'v1', kind: 'Secret', metadata, data });
+  await declare();
+  await imported.exists(CONFIGMAPS, `${name}-genesis`);
+  await client.create(QUORUMNODES, testMember(name, 'QuorumNode', NAME, { role: 'Validator' }));
+  await imported.exists(STATEFULSETS, NAME);
+  await height().toContain('seal-from-0');
+
+  await client.delete(CONSORTIUMS, { name });
+  await until(async () => (await client.get(CONSORTIUMS, { name })) === undefined, 'the Consortium is gone');
+  await declare();
+  const status = await until(async () => {
+    const { status: current } = (await client.get(CONSORTIUMS, { name }))!;
+    return current?.genesis && current;
+  }, 'the Consortium has adopted its genesis');
+  expect(status.highestBlock).toEqual({ number: 1 });
+  await height().toContain('seal-from-1');
+  const annotations = { 'quorum-operator.io/confirm-lost-blocks': '1' };
+  await client.patch(CONSORTIUMS, { name }, { metadata: { annotations } });
+  await height().toContain('seal-from-0');
 });
