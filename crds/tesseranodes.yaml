@@ -1524,6 +1524,17 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 1024
+                    id:
+                      description: Identity of this TesseraNode's database. Tessera serves from no other.
+                      type: string
+                      minLength: 1
+                      maxLength: 128
+                    state:
+                      description: "What Tessera last found: this TesseraNode's database (Serving), or another or an empty one (Missing)."
+                      type: string
+                      enum:
+                        - Serving
+                        - Missing
                 jvm:
                   description: Dump settings, as read from the running process.
                   type: object

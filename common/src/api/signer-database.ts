@@ -6,8 +6,10 @@ import { storage } from './storage.ts';
 
 /** HsmSigner annotation that stops all writes to the database before a move. Its value is the database's id. */
 export const CLOSE_DATABASE = `${GROUP}/close-database`;
-/** HsmSigner annotation that gives up the database and accepts the one in the spec. Its value is the database's id. */
+/** HsmSigner or TesseraNode annotation that gives up the database and accepts the one in the spec. Its value is the database's id. */
 export const ABANDON_DATABASE = `${GROUP}/abandon-database`;
+/** Value of ABANDON_DATABASE for a database whose identity is not on record. */
+export const UNKNOWN_ID = 'unknown';
 
 const restore = databaseRestore.describe(
   'Loads a backup into the database if it is empty. A database that has data is never overwritten. A move takes the newest backup only if it was taken after the database was closed.',

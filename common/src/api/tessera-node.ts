@@ -256,6 +256,13 @@ export const tesseraNodeStatus = z.object({
         .describe('How Tessera authenticates: with an encrypted password or a client certificate.'),
       reachable: z.boolean().optional().describe('Whether the database responded to a recent check.'),
       message: text(1024).optional().describe('Why the database is unreachable.'),
+      id: text(128).optional().describe("Identity of this TesseraNode's database. Tessera serves from no other."),
+      state: z
+        .enum(['Serving', 'Missing'])
+        .optional()
+        .describe(
+          "What Tessera last found: this TesseraNode's database (Serving), or another or an empty one (Missing).",
+        ),
     })
     .optional()
     .describe('The database in use.'),

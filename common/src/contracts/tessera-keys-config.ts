@@ -3,7 +3,10 @@
  * operator's builders import the type, and their tests validate the output against the schema.
  */
 import { z } from 'zod';
-import { file, nodeIdentity, readConfigFile } from './config-file.ts';
+import { file, nodeIdentity, port, readConfigFile } from './config-file.ts';
+
+/** Starts the container's termination message if it refuses an empty database. */
+export const DATABASE_EMPTY = 'DatabaseEmpty';
 
 /** Used as a file name. */
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
@@ -48,6 +51,25 @@ export const tesseraKeysConfigSchema = z.strictObject({
       passwordFile: file,
       configFile: file.default('/run/tessera-keys/config.json'),
       masterSecretFile: file.default('/run/tessera-keys/master-secret'),
+    })
+    .optional(),
+  /** Tessera's database, and the database.json that says whether it may be empty. */
+  database: z
+    .strictObject({
+      expectedFile: file,
+      place: z.union([
+        z.strictObject({ directory: file }),
+        z.strictObject({
+          host: z.string().min(1),
+          port,
+          database: z.string().min(1),
+          user: z.string().min(1),
+          caFile: file,
+          passwordFile: file.optional(),
+          certFile: file.optional(),
+          keyFile: file.optional(),
+        }),
+      ]),
     })
     .optional(),
   /** Time to keep retrying gateways that are unreachable or cannot decrypt yet. The container then exits with 1. */

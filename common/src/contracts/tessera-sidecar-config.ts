@@ -15,7 +15,7 @@ export const tesseraSidecarConfigSchema = z.strictObject({
       publicKeys: z.array(z.string()).default([]),
     })
     .prefault({}),
-  /** Present when the sidecar serves the Q2T port in Tessera's place. */
+  /** The Q2T port, which the sidecar serves in Tessera's place. */
   q2tRelay: z
     .strictObject({
       listen: listener(9101),
@@ -25,6 +25,8 @@ export const tesseraSidecarConfigSchema = z.strictObject({
       nodesCa: z.string().min(1),
       /** Public keys, base64, whose payloads the user has abandoned. */
       forgottenKeys: z.array(z.string()),
+      /** database.json, which names the only database that nodes are served from. */
+      expectedFile: file,
     })
     .optional(),
   /** Directory of the embedded database, for backups. Absent with an external database. */

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { dnsStatusSchema } from './dns.ts';
 import { jvmFactsSchema } from './jvm.ts';
+import { databaseIdentitySchema } from './signer-database.ts';
 
 const databaseStateSchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('reachable') }),
@@ -43,10 +44,12 @@ export const tesseraStatusSchema = z.object({
   version: z.string().optional(),
   /** Base64 public keys that this Tessera serves. */
   publicKeys: z.array(z.string()).readonly().optional(),
-  /** Whether Tessera responds, has its keys, has been given its peers, and reaches its database. */
+  /** Whether Tessera responds, has its keys, has been given its peers, and reaches its own database. */
   ready: z.boolean(),
   missingKeys: z.array(z.string()).readonly(),
   database: databaseStateSchema,
+  /** `foreign` includes an empty database. Absent until Tessera has answered a lookup of the identity. */
+  identity: databaseIdentitySchema.optional(),
   peers: z.array(peerStatusSchema).readonly(),
   /** `served` is the certificate that the P2P server presents. `file` is the one it would present after a restart. */
   certificate: z.object({ file: certificateFactsSchema, served: certificateFactsSchema.optional() }),

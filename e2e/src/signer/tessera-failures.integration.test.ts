@@ -1,12 +1,14 @@
 /** Only real GoQuorum exits when a read from Tessera fails, so the stand-in tests only the gateway's responses. */
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:https';
 import { SENDERS_FILE } from '@quorum-operator/common/contracts/tessera-sender.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
-import { peerTessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/http-client.ts';
+import { peerTessera, tesseraBySocket } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/http-client.ts';
+import { IdentityCheck } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/identity.ts';
 import { q2tRelay } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/q2t-relay.ts';
+import { Tessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/tessera.ts';
 import { CHAIN_ID, post, type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { Wallet } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -28,7 +30,7 @@ for (const [name, program] of [
     let tessera: LocalTessera;
     let token: string;
     let from: string;
-    let relay: Server | undefined;
+    const relays = new Map<LocalTessera, Server>();
     /** A private transaction from the first key of the member's Tessera. */
     let sent: { hash: string; input: string; blockNumber: string };
     /** A payload of the same key that geth has not cached. */
@@ -83,19 +85,28 @@ for (const [name, program] of [
       await atNode('member', 'eth_blockNumber');
     }
 
-    /** Restarts a Tessera with a new key only, behind the relay. */
-    async function relayed(one: LocalTessera, forgottenKeys: string[]): Promise<void> {
-      relay?.close().closeAllConnections();
+    /** Restarts a Tessera behind the relay, by default with a new key only. The database's identity has the first key. */
+    async function relayed(one: LocalTessera, forgottenKeys: string[], key = 'next'): Promise<void> {
+      relays.get(one)?.close().closeAllConnections();
       const [socket, port] = [one.file('q2t.sock'), Number(new URL(one.url).port)];
       one.generateKey('next');
-      await one.restart(['next'], socket);
-      relay = q2tRelay({ listen: { port }, socket, nodesCa: pem(one.tls.caFile), forgottenKeys }, clientTls(one));
+      await one.restart([key], socket);
+      const [q2t, expectedFile] = [tesseraBySocket(socket), one.file('database.json')];
+      const identityCheck = new IdentityCheck(expectedFile, q2t, new Tessera(q2t));
+      await identityCheck.poll();
+      const config = { listen: { port }, socket, nodesCa: pem(one.tls.caFile), forgottenKeys, expectedFile };
+      const relay = q2tRelay(config, clientTls(one), identityCheck);
+      relays.set(one, relay);
       await once(relay.listen(port, '127.0.0.1'), 'listening');
     }
 
     beforeAll(async () => {
       organization = await PrivateOrganization.start(program);
       [tessera] = organization.tesseras;
+      for (const one of organization.tesseras) {
+        const id = Buffer.from(await one.running!.payloads.storeRaw('aWQ=', undefined), 'base64').toString('base64url');
+        writeFileSync(one.file('database.json'), JSON.stringify({ id, create: false, closed: false }));
+      }
       from = organization.hsm.account.address;
       token = await organization.issuer.token('alice', 'rpc://*_* rpc://debug_traceTransaction');
       organization.listNodes(['validator', 'member']);
@@ -109,7 +120,7 @@ for (const [name, program] of [
       carrier = (await mined({ to: `0x${'cc'.repeat(20)}`, data: digest })).hash;
     }, 240_000);
     afterAll(async () => {
-      relay?.close().closeAllConnections();
+      for (const relay of relays.values()) relay.close().closeAllConnections();
       await organization?.remove();
     }, 60_000);
 
@@ -204,5 +215,29 @@ for (const [name, program] of [
       const head = () => atNode('second', 'eth_blockNumber').then(Number, () => 0);
       await expect.poll(head, pollOptions).toBeGreaterThan(Number(sent.blockNumber));
     });
+
+    if (name !== 'the stand-in')
+      test("geth exits instead of skipping a payload that Tessera's empty database lacks, and applies it later", async () => {
+        const [, second] = organization.tesseras;
+        await relayed(tessera, [], 'tm');
+        await organization.stopNode('second');
+        await relayed(second, [], 'tm');
+        // The contract stores 7 in slot 0.
+        const { hash } = await mined({ data: '0x600760005560016000f3', privateFor: [second.publicKey] });
+        const { contractAddress } = (await callGateway('eth_getTransactionReceipt', hash)).result;
+        const slot = () =>
+          atNode('second', 'eth_getStorageAt', contractAddress, '0x0', 'latest').then(Number, () => 'down');
+        const [data, saved] = [second.file('h2'), second.file('saved')];
+        renameSync(data, saved);
+        await second.restart(['tm']);
+        await organization.startNode('second');
+        await expect.poll(slot, pollOptions).not.toBe('down');
+        await expect.poll(slot, pollOptions).toBe('down');
+        rmSync(data, { recursive: true });
+        renameSync(saved, data);
+        await relayed(second, [], 'tm');
+        await organization.startNode('second');
+        await expect.poll(slot, pollOptions).toBe(7);
+      });
   });
 }

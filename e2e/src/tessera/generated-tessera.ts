@@ -6,14 +6,20 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { Server } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ports } from '@quorum-operator/common/base/names.ts';
+import { tesseraSidecarConfigSchema } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import { type Ca, createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import { freePort } from '@quorum-operator/common/test/programs/free-port.ts';
 import { configSecret } from '@quorum-operator/operator/controllers/tessera-node/build/config.ts';
 import { tesseraContainer } from '@quorum-operator/operator/controllers/tessera-node/build/containers.ts';
-import { THIRD_PARTY_SOCKET, tesseraPaths } from '@quorum-operator/operator/controllers/tessera-node/build/paths.ts';
+import {
+  Q2T_SOCKET,
+  THIRD_PARTY_SOCKET,
+  tesseraPaths,
+} from '@quorum-operator/operator/controllers/tessera-node/build/paths.ts';
 import type { TesseraPodPlan } from '@quorum-operator/operator/controllers/tessera-node/build/pod-plan.ts';
 import type { TesseraPlan } from '@quorum-operator/operator/controllers/tessera-node/build/tessera-config.ts';
 import { hostNames, peerUrl, type TesseraParent } from '@quorum-operator/operator/domain/tessera/parent.ts';
@@ -24,8 +30,10 @@ import {
   type SendRequest,
   tesseraBySocket,
 } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/http-client.ts';
+import { IdentityCheck } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/identity.ts';
 import { Introductions } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/introductions.ts';
 import { P2p } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/p2p.ts';
+import { q2tRelay } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/q2t-relay.ts';
 import { Tessera } from '@quorum-operator/signer-sidecar/server/tessera-sidecar/tessera.ts';
 import { pino } from 'pino';
 import { writeKeyPair } from '../../fixtures/tessera/key-pair.ts';
@@ -60,6 +68,8 @@ export class GeneratedTessera {
   /** The container's start script, changed to exec its arguments. */
   #script = '';
   #child: ChildProcess | undefined;
+  #relay: Server | undefined;
+  identityCheck!: IdentityCheck;
   output = '';
 
   private constructor(organization: string, command: readonly string[], options: Options) {
@@ -94,7 +104,7 @@ export class GeneratedTessera {
     const tesseras = organizations.map((organization) => new GeneratedTessera(organization, command, options));
     for (const tessera of tesseras) await tessera.#createCertificates();
     for (const tessera of tesseras) await tessera.#choosePorts();
-    for (const tessera of tesseras) tessera.#configure(tesseras);
+    for (const tessera of tesseras) await tessera.#configure(tesseras);
     return tesseras;
   }
 
@@ -120,6 +130,7 @@ export class GeneratedTessera {
   async remove(): Promise<void> {
     await this.stop();
     this.#stopLink?.();
+    this.#relay?.close().closeAllConnections();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -130,6 +141,10 @@ export class GeneratedTessera {
 
   get socket(): string {
     return join(this.folder, 'tessera.sock');
+  }
+
+  get #q2tSocket(): string {
+    return join(this.folder, 'q2t.sock');
   }
 
   get p2p(): P2p {
@@ -196,7 +211,7 @@ export class GeneratedTessera {
     if (roundTripMs) this.#stopLink = await slowLink(this.#ports.advertised, p2p, roundTripMs);
   }
 
-  #configure(all: readonly GeneratedTessera[]): void {
+  async #configure(all: readonly GeneratedTessera[]): Promise<void> {
     const others = all.filter((other) => other !== this);
     const plan: TesseraPlan = {
       peers: others.map((other) => ({ name: other.#parent.name, url: peerUrl(other.#parent) })),
@@ -216,6 +231,16 @@ export class GeneratedTessera {
     config.jdbc.password = encryptProperty('of the embedded database', masterSecret);
     this.#write('keys/config.json', JSON.stringify(config));
     this.#takeContainer(this.#write('keys/master-secret', masterSecret));
+    await this.#startRelay(Buffer.from(secret.data!['companion.json']!, 'base64').toString());
+  }
+
+  async #startRelay(sidecarConfig: string): Promise<void> {
+    const config = tesseraSidecarConfigSchema.parse(JSON.parse(sidecarConfig)).q2tRelay!;
+    const socket = this.#q2tSocket;
+    const expectedFile = this.#write('database.json', JSON.stringify({ create: true, closed: false }));
+    this.identityCheck = new IdentityCheck(expectedFile, tesseraBySocket(socket), this.thirdParty);
+    this.#relay = q2tRelay({ ...config, socket }, this.#own, this.identityCheck);
+    await once(this.#relay.listen(this.#ports.q2t, 'localhost'), 'listening');
   }
 
   #localize(text: string, all: readonly GeneratedTessera[]): string {
@@ -226,18 +251,15 @@ export class GeneratedTessera {
     };
     let here = text
       .replace(`jdbc:h2:${tesseraPaths.data}/`, `jdbc:h2:${this.folder}/data/`)
-      .replace(THIRD_PARTY_SOCKET, this.socket);
+      .replace(THIRD_PARTY_SOCKET, this.socket)
+      .replace(Q2T_SOCKET, this.#q2tSocket);
     for (const [inPod, path] of Object.entries(paths)) here = here.replaceAll(`"${inPod}/`, `"${this.folder}/${path}/`);
     for (const one of all) {
       for (const host of hostNames(one.#parent)) {
-        here = here
-          .replaceAll(`//${host}:${ports.tesseraPeer}`, `//localhost:${one.#ports.advertised}`)
-          .replaceAll(`//${host}:${ports.tesseraQ2T}`, `//localhost:${one.#ports.q2t}`);
+        here = here.replaceAll(`//${host}:${ports.tesseraPeer}`, `//localhost:${one.#ports.advertised}`);
       }
     }
-    return here
-      .replace(`//0.0.0.0:${ports.tesseraPeer}`, `//0.0.0.0:${this.#ports.p2p}`)
-      .replace(`//0.0.0.0:${ports.tesseraQ2T}`, `//0.0.0.0:${this.#ports.q2t}`);
+    return here.replace(`//0.0.0.0:${ports.tesseraPeer}`, `//0.0.0.0:${this.#ports.p2p}`);
   }
 
   /** Copies the environment and start script from the pod's Tessera container. */
@@ -249,7 +271,10 @@ export class GeneratedTessera {
     } as Partial<TesseraPodPlan> as TesseraPodPlan;
     const { env, command } = tesseraContainer(this.#parent, pod);
     const [, , script = '', program = ''] = command!;
-    this.#script = script.replace(THIRD_PARTY_SOCKET, this.socket).replace(`exec ${program} `, 'exec ');
+    this.#script = script
+      .replace(THIRD_PARTY_SOCKET, this.socket)
+      .replace(Q2T_SOCKET, this.#q2tSocket)
+      .replace(`exec ${program} `, 'exec ');
     this.#env = {
       ...Object.fromEntries(env!.map(({ name, value }) => [name, value!])),
       TESSERA_CONFIG_SECRET: masterSecretFile,

@@ -1,5 +1,5 @@
 /** TESSERA_BIN names real Tessera's start script. */
-import { statSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MAX_KEYS } from '@quorum-operator/common/api/tessera-node.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -79,6 +79,44 @@ describe.each<[string, readonly string[] | undefined]>([
       await alpha.stop('SIGKILL');
       await up(alpha);
       expect(statSync(alpha.socket).mode & 0o777).toBe(0o770);
+    }, 300_000);
+
+    test('answers 404 and stores payloads only with its own database, or after that is abandoned', async () => {
+      const { identityCheck, folder } = alpha;
+      const [data, saved] = [join(folder, 'data'), join(folder, 'saved')];
+      const expectDatabase = (id?: string) =>
+        writeFileSync(join(folder, 'database.json'), JSON.stringify({ id, create: !id, closed: false }));
+      const unknown = Buffer.alloc(64, 1).toString('base64');
+      const body = JSON.stringify({ payload, from: alpha.publicKey, to: [] });
+      const { key } = JSON.parse((await alpha.asNode()('/send', { body })).text) as { key: string };
+      await identityCheck.poll();
+      const { id } = identityCheck.identity as { id: string };
+      expectDatabase(id);
+      expect([await kept(alpha, key), await kept(alpha, unknown)]).toEqual([payload, 404]);
+
+      await alpha.stop();
+      renameSync(data, saved);
+      mkdirSync(data);
+      await up(alpha);
+      // The relay has not noticed the change, as when a Postgres server is replaced under a running Tessera.
+      expect(identityCheck.mayServe).toBe(true);
+      expect(await kept(alpha, key)).toBe(503);
+      expect((await alpha.asNode()('/send', { body })).status).toBe(503);
+      await identityCheck.poll();
+      expect([identityCheck.identity, identityCheck.mayServe]).toEqual([{ state: 'foreign' }, false]);
+
+      expectDatabase();
+      await identityCheck.poll();
+      expect(identityCheck.identity).toEqual({ state: 'serving', id: expect.not.stringContaining(id) });
+      expect(await kept(alpha, key)).toBe(404);
+
+      await alpha.stop();
+      rmSync(data, { recursive: true });
+      renameSync(saved, data);
+      await up(alpha);
+      expect(await kept(alpha, unknown)).toBe(503);
+      expectDatabase(id);
+      expect([await kept(alpha, key), await kept(alpha, unknown)]).toEqual([payload, 404]);
     }, 300_000);
 
     test("accepts a node's certificate at Q2T but not at P2P", async () => {

@@ -241,7 +241,12 @@ describe.each([
   it('is KeyLost beside a claim without a record of its keys, and starts afresh once the claim is deleted', async () => {
     const { name, key, password, claim } = await running('old');
     await remove(type, name, () =>
-      Promise.all([destroy(SECRETS, key), destroy(SECRETS, password), setRecord(CLAIMS, claim, null)]),
+      Promise.all([
+        destroy(SECRETS, key),
+        destroy(SECRETS, password),
+        setRecord(CLAIMS, claim, null),
+        destroy(CONFIGMAPS, `${name}-tesseranode-used-keys`),
+      ]),
     );
     const createdAt = Date.parse((await get(CLAIMS, claim))!.metadata.creationTimestamp!);
     await until(() => Date.now() > createdAt + 1000, 'a new object gets a later creation time');

@@ -15,10 +15,13 @@ type Inputs = Pick<BackupObservation, 'backup' | 'nodes' | 'tesseras' | 'signers
 export function holdOf(inputs: Inputs, step: Step): Finding | undefined {
   if (step.kind === 'running') return undefined;
   const tessera = inputs.tesseras.find(isBeingRestored)?.metadata.name;
+  const missing = inputs.tesseras.find(({ status }) => status?.database?.state === 'Missing')?.metadata.name;
   const message =
     inputs.signers.flatMap((signer) => withoutDatabase(signer, inputs) ?? [])[0] ??
     (tessera &&
       `No backup is taken or deleted until TesseraNode ${tessera} has started on its restored database. See its status.`) ??
+    (missing &&
+      `No backup is taken or deleted while the database of TesseraNode ${missing} is Missing. See its status.`) ??
     (step.kind === 'start' ? unfinishedRestore(inputs) : undefined);
   return message === undefined ? undefined : waiting('children', reasons.BackupHeld, message);
 }
@@ -49,6 +52,11 @@ function unfinishedRestore(inputs: Inputs): string | undefined {
           : `${owner} has restored keys, but does not exist`,
       ),
     ...signers.flatMap((signer) => awaitedDatabase(signer, inputs) ?? []),
+    ...tesseras
+      .filter(
+        (tessera) => !tessera.status?.database?.state && withSecrets(tessera).some((one) => restored.includes(one)),
+      )
+      .map(({ metadata }) => `TesseraNode ${metadata.name} has not reported its database`),
   ];
   if (problem === undefined) return undefined;
   return `The first backup waits: ${problem}. An incomplete backup would hide earlier backups at the destination, and retention would delete them. If none of them is needed, run: kubectl annotate quorumbackup ${name} -n ${namespace} ${CONFIRM_FIRST_BACKUP}=${name}`;

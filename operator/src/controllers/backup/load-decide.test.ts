@@ -5,6 +5,7 @@ import { CLOSE_DATABASE } from '@quorum-operator/common/api/signer-database.ts';
 import { loadConfigSchema } from '@quorum-operator/common/contracts/backup-config.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { describe, expect, it } from 'vitest';
+import { tesseraNode } from '../../../test/tessera-node/testing.ts';
 import { testConsortium } from '../../../test/workload/operator-testing.ts';
 import { attemptOf, loadJob, loadJobName } from './build/load-job.ts';
 import type { Step } from './decide.ts';
@@ -28,6 +29,8 @@ function signerOf(database: object, restore: object | null = RESTORE, metadata: 
     status: { database },
   } as HsmSigner;
 }
+
+const tesseras = (database: object) => ({ tesseras: [{ ...tesseraNode(), status: { database } }] });
 
 function observationOf(more: object = {}, { spec = {}, metadata = {}, status = {} } = {}): BackupObservation {
   const consortium = testConsortium('demo');
@@ -197,6 +200,19 @@ describe('a backup', () => {
       "a user's restored token without a gateway",
       true,
       { ...signers({}), nodes: [], restored: ['Secret signer-token'] },
+      {},
+    ],
+    ["a Tessera's Missing database", true, tesseras({ state: 'Missing' }), LAST_BACKUP],
+    [
+      'a restored Tessera that has not reported its database',
+      true,
+      { ...tesseras({}), restored: ['TesseraNode alpha-tessera'] },
+      {},
+    ],
+    [
+      'a restored Tessera with its database',
+      false,
+      { ...tesseras({ state: 'Serving' }), restored: ['TesseraNode alpha-tessera'] },
       {},
     ],
     ['restored keys, after confirmation', false, { restored: ['HsmSigner signer'] }, confirmed],

@@ -49,6 +49,16 @@ describe('the sources of a backup', () => {
     ]);
   });
 
+  it("include the record of a Tessera's database once it has an identity", () => {
+    const tesseras = [{ ...tessera({}), status: { database: { kind: 'Postgres' as const, id: 'a' } } }];
+    const sources = backupSources({ ...observation(), tesseras }, { tesseraKeys: [], genesis: [] });
+    expect(sources.at(-1)).toMatchObject({
+      content: 'TesseraKeys',
+      kind: 'ConfigMap',
+      name: 't-tesseranode-used-keys',
+    });
+  });
+
   it.each([
     ["an organization's namespace", 'demo-alpha', {}, ['demo-genesis', 'organization-ca', 't-key']],
     ['a dedicated Tessera namespace', 'demo-alpha-tessera', {}, ['t-key']],

@@ -4,6 +4,7 @@ import { organizationOf, tesseraNamespaceOf } from '@quorum-operator/common/api/
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { databaseRecordName } from '../../domain/retention/database-record.ts';
 import type { BackupObservation } from './observation.ts';
 
 type Members = Pick<BackupObservation, 'backup' | 'consortium' | 'nodes' | 'leaving' | 'tesseras' | 'signers'> & {
@@ -46,6 +47,7 @@ export function backupSources(members: Members, generated: GeneratedObjectNames)
     // The key of a validator that was just voted out may already be deleted.
     ...leaving.map((node): BackupSource => ({ ...nodeKey(node), optional: true })),
     ...tesseras.flatMap(tesseraSecrets),
+    ...tesseras.flatMap(identityRecord),
     ...generated.tesseraKeys.map((name): BackupSource => ({ content: 'TesseraKeys', kind: 'Secret', name })),
     ...generated.genesis.map((name): BackupSource => ({ content: 'Genesis', kind: 'ConfigMap', name })),
     ...signers.flatMap(signerSecrets),
@@ -99,6 +101,12 @@ function tesseraSecrets({ metadata, spec }: TesseraNode): BackupSource[] {
     ...keys.map((name): BackupSource => ({ content: 'TesseraKeys', kind: 'Secret', name })),
     ...(spec.database.embedded ? [password] : []),
   ];
+}
+
+/** The identity of a Tessera's database goes with its keys. A record without one would let a restore start empty. */
+function identityRecord(tessera: TesseraNode): BackupSource[] {
+  if (tessera.status?.database?.id === undefined) return [];
+  return [{ content: 'TesseraKeys', kind: 'ConfigMap', name: databaseRecordName(tessera), optional: true }];
 }
 
 /**

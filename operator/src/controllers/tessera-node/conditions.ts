@@ -1,6 +1,8 @@
 import { vaultAddress } from '@quorum-operator/common/api/tessera-vault.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
+import { DATABASE_EMPTY } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { type Reason, reasons } from '../../domain/reasons/tessera-node.ts';
 import { crashOf } from '../../domain/workload/pod-status/crash.ts';
 import type { NewCondition } from '../../runtime/conditions.ts';
@@ -86,16 +88,20 @@ export function keysAvailable(observation: TesseraObservation): TesseraCondition
 }
 
 /** Returns the termination message of a failed `keys` container. It names files and gateways, never key material. */
+function keysMessage({ status }: Pod): string | undefined {
+  const keys = status?.initContainerStatuses?.find(({ name }) => name === 'keys');
+  if (!keys || keys.ready) return undefined;
+  const ended = [keys.state?.terminated, keys.lastState?.terminated].find((one) => one && one.exitCode !== 0);
+  return ended && (ended.message?.trim() || `exit code ${ended.exitCode}`);
+}
+
+export function foundEmptyDatabase(pod: Pod): boolean {
+  return keysMessage(pod)?.startsWith(DATABASE_EMPTY) === true;
+}
+
 function keysContainerFailure({ pods }: TesseraObservation): string | undefined {
-  for (const { metadata, status } of pods) {
-    const containers = status?.initContainerStatuses ?? [];
-    const keys = containers.find(({ name }) => name === 'keys');
-    if (!keys || keys.ready) continue;
-    const ended = [keys.state?.terminated, keys.lastState?.terminated].find((one) => one && one.exitCode !== 0);
-    if (ended)
-      return `Pod ${metadata.name} cannot load its keys: ${ended.message?.trim() || `exit code ${ended.exitCode}`}`;
-  }
-  return undefined;
+  const pod = pods.find((one) => keysMessage(one) !== undefined && !foundEmptyDatabase(one));
+  return pod && `Pod ${pod.metadata.name} cannot load its keys: ${keysMessage(pod)}`;
 }
 
 /**

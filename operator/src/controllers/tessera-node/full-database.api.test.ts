@@ -1,10 +1,12 @@
 import { CONSORTIUMS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
+import type { DatabaseIdentity } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { EVENTS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { CONFIGMAPS, EVENTS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { objectsIn } from '../../../test/kube/objects.ts';
 import { shortenRequeues } from '../../../test/kube/requeues.ts';
 import { tesseraSidecarStatus } from '../../../test/tessera-node/testing.ts';
@@ -30,10 +32,11 @@ const operatorNamespace = `tf-operator-${unique}`;
 let client: KubeClient;
 let operator: TestOperator;
 let database: DatabaseState = { state: 'readOnly', message: 'it answered 500: No space left on device' };
+let identity: DatabaseIdentity = { state: 'serving', id: 'first' };
 /** Offset added to the operator's clock. */
 let aheadSeconds = 0;
 
-const { get, setStatus, becomes } = objectsIn(() => client, namespace);
+const { get, patch, setStatus, becomes } = objectsIn(() => client, namespace);
 
 async function setRevision(updateRevision: string): Promise<void> {
   const { generation } = (await get(STATEFULSETS, 'box'))!.metadata;
@@ -53,7 +56,7 @@ shortenRequeues();
 beforeAll(async () => {
   client = await prepareCluster(apiServer().kubeconfig, operatorNamespace);
   const gateways = new GatewayClient({ credentials: () => undefined });
-  vi.spyOn(gateways, 'tesseraStatus').mockImplementation(async () => tesseraSidecarStatus(database));
+  vi.spyOn(gateways, 'tesseraStatus').mockImplementation(async () => ({ ...tesseraSidecarStatus(database), identity }));
   const now = (): Date => new Date(Date.now() + aheadSeconds * 1000);
   let paired: PairedStops;
   operator = await startOperator(
@@ -109,4 +112,71 @@ it('a TesseraNode becomes Ready when its database accepts writes again', async (
   database = { state: 'reachable' };
   aheadSeconds += 30;
   await becomes(TESSERANODES, 'box', 'Serving');
+});
+
+describe("the identity of a TesseraNode's database", () => {
+  const record = { namespace, name: 'box-tesseranode-used-keys' };
+  const expected = () =>
+    expect.poll(async () => JSON.parse((await client.get(CONFIGMAPS, record))?.data?.['database.json'] ?? '{}'), {
+      timeout: 30_000,
+    });
+  const abandon = (id: string) =>
+    patch(TESSERANODES, 'box', { metadata: { annotations: { 'quorum-operator.io/abandon-database': id } } });
+  const report = (next: DatabaseIdentity): void => {
+    identity = next;
+    aheadSeconds += 30;
+  };
+
+  /** Recreates the TesseraNode without its status and workload, as a restore does. */
+  async function recreate(meanwhile?: () => Promise<unknown>): Promise<void> {
+    const { spec } = (await get(TESSERANODES, 'box'))!;
+    await client.delete(TESSERANODES, { namespace, name: 'box' });
+    await untilGone(TESSERANODES, 'box');
+    await client.delete(STATEFULSETS, { namespace, name: 'box' });
+    await client.delete(PODS, { namespace, name: 'box-0' });
+    await untilGone(STATEFULSETS, 'box');
+    await meanwhile?.();
+    await client.create(TESSERANODES, testMember(consortium, 'TesseraNode', 'box', spec));
+    await until(() => get(STATEFULSETS, 'box'), 'the StatefulSet exists');
+    await setRevision('one');
+  }
+
+  const untilGone = (type: ResourceType, name: string) =>
+    until(() => !operator.deps.informers.of(type).get({ namespace, name }), `${type.kind} ${name} is gone`);
+
+  it('is recorded, and its deleted record is recreated from the status', async () => {
+    await expected().toMatchObject({ id: 'first', create: false });
+    await client.delete(CONFIGMAPS, record);
+    await expected().toMatchObject({ id: 'first', create: false });
+  });
+
+  it('outlives the status, and changes only when a missing database is abandoned by name', async () => {
+    await recreate();
+    report({ state: 'foreign' });
+    await abandon('unknown');
+    await startPod('one');
+    expect((await becomes(TESSERANODES, 'box', 'DatabaseMissing')).message).toContain('abandon-database=first');
+    expect((await get(TESSERANODES, 'box'))!.status!.database).toMatchObject({ id: 'first', state: 'Missing' });
+    await abandon('first');
+    await expected().toEqual({ create: true, closed: false });
+    report({ state: 'serving', id: 'second' });
+    await expected().toMatchObject({ id: 'second', create: false });
+    report({ state: 'foreign' });
+    expect((await becomes(TESSERANODES, 'box', 'DatabaseMissing')).message).toContain('abandon-database=second');
+  });
+
+  it('allows no empty database when only the used keys are restored', async () => {
+    await recreate(async () => {
+      await client.delete(CONFIGMAPS, record);
+      await untilGone(CONFIGMAPS, record.name);
+    });
+    await expected().toEqual({ create: false, closed: false });
+    await startPod('one');
+    const state = { terminated: { exitCode: 1, message: 'DatabaseEmpty: its database is empty' } };
+    const initContainerStatuses = [{ name: 'keys', image: 'keys', imageID: '', ready: false, restartCount: 0, state }];
+    await setStatus(PODS, 'box-0', { conditions: [], initContainerStatuses });
+    expect((await becomes(TESSERANODES, 'box', 'DatabaseMissing')).message).toContain('abandon-database=unknown');
+    await abandon('unknown');
+    await expected().toEqual({ create: true, closed: false });
+  });
 });

@@ -59,7 +59,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
   );
   const tesseras = placed.filter((one) => one.metadata.uid === tessera.metadata.uid || isAccepted(deps.informers, one));
   const directory = readDirectory(cached(CONFIGMAPS, objectNames.members(consortiumName)));
-  const retained = prepared ? await readRetained(deps, tessera) : undefined;
+  const { retained, databaseRecord } = prepared ? await readRetained(deps, tessera) : {};
   const [nodesSecret, keys, database] = await Promise.all([
     prepared ? readSecret(deps, namespace, nodesCaName(tessera.metadata.name)) : undefined,
     prepared ? readKeys(deps, tessera, Object.keys(recordedKeys(tessera, retained))) : [],
@@ -98,6 +98,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
     signers: readSigners(deps, tessera, organizationNamespace),
     database,
     retained,
+    databaseRecord,
     pendingLoad: readPendingLoad(deps, tessera),
     // The directory lists only Tesseras that have a URL.
     tesseras: tesseras

@@ -301,20 +301,21 @@ it('a stored remote Tessera URL that is invalid does not affect the other peers'
 });
 
 describe('the Tessera configuration', () => {
-  it('requires client certificates on P2P and Q2T, and serves the sidecar on a Unix socket', () => {
+  it('requires client certificates on P2P, and serves Q2T and ThirdParty only to the sidecar', () => {
     const [p2p, q2t, thirdParty] = configOf(observe()).serverConfigs;
-    expect([p2p!.app, q2t!.app]).toEqual(['P2P', 'Q2T']);
-    for (const { sslConfig } of [p2p!, q2t!]) expect(sslConfig).toMatchObject({ tls: 'STRICT', serverTrustMode: 'CA' });
+    expect(p2p).toMatchObject({ app: 'P2P', sslConfig: { tls: 'STRICT', serverTrustMode: 'CA' } });
+    expect(q2t).toEqual({ app: 'Q2T', communicationType: 'REST', serverAddress: 'unix:/run/third-party/q2t.sock' });
     const serverAddress = `unix:${THIRD_PARTY_SOCKET}`;
     expect(thirdParty).toEqual({ app: 'ThirdParty', communicationType: 'REST', serverAddress });
     expect(THIRD_PARTY_SOCKET.length).toBeLessThan(108);
   });
 
   it("trusts the members' CAs for P2P, and only the nodes' CA for Q2T", () => {
-    const [p2p, q2t] = configOf(observe()).serverConfigs;
+    const [p2p] = configOf(observe()).serverConfigs;
     const members = '/config/members.jks';
     expect(p2p!.sslConfig).toMatchObject({ serverTrustStore: members, clientTrustStore: members });
-    expect(q2t!.sslConfig!.serverTrustCertificates).toEqual(['/config/nodes-ca.crt']);
+    const sidecar = Buffer.from(built(observe()).config.data!['companion.json']!, 'base64').toString();
+    expect(JSON.parse(sidecar).q2tRelay.nodesCa).toBe('NODES');
     expect(Buffer.from(built(observe()).config.data!['nodes-ca.crt']!, 'base64').toString()).toBe('NODES');
   });
 

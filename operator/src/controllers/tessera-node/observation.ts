@@ -2,7 +2,7 @@ import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { TesseraStatus } from '@quorum-operator/common/contracts/tessera-status.ts';
-import type { Pod, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
+import type { ConfigMap, Pod, Service, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import type { TenantRefusal } from '../../domain/directory/accepted.ts';
 import type { MemberDirectory } from '../../domain/directory/directory.ts';
 import type { EnsuredCertificate } from '../../domain/pki/request.ts';
@@ -43,7 +43,16 @@ export interface TesseraObservation extends OtherTesserasObservation {
   readonly signers: Readonly<Record<string, SignerReading>>;
   readonly database: DatabaseReading;
   /** Absent until the namespace is prepared. */
-  readonly retained?: Retained | undefined;
+  readonly retained?: Omit<Retained, 'needsRecord'> | undefined;
+  /** Absent until the namespace is prepared. */
+  readonly databaseRecord?:
+    | {
+        /** The ConfigMap with database.json. */
+        readonly stored: ConfigMap | undefined;
+        /** Whether this TesseraNode, or an earlier one with its keys, has had a database. */
+        readonly hasRun: boolean;
+      }
+    | undefined;
   /** The QuorumBackup of `spec.database.restore`, until its Job has loaded the database. */
   readonly pendingLoad?: { readonly name: string; readonly backup: QuorumBackup | undefined } | undefined;
   /** Every TesseraNode of the consortium in this cluster, this one included, as `namespace/name`. */

@@ -12,13 +12,7 @@ import { databasePods } from '../../domain/workload/networking/database-pods.ts'
 import { regionsOf } from '../../domain/workload/pod-template/affinity.ts';
 import { fileKeys } from './build/config.ts';
 import type { TesseraPodPlan } from './build/pod-plan.ts';
-import {
-  hasPassword,
-  relaysQ2T,
-  type TesseraDatabase,
-  type TesseraKeyPlan,
-  type TesseraPlan,
-} from './build/tessera-config.ts';
+import { hasPassword, type TesseraDatabase, type TesseraKeyPlan, type TesseraPlan } from './build/tessera-config.ts';
 import { privacyEnhancementsOf } from './decide.ts';
 import { tesseraImage } from './decide-image.ts';
 import { forgottenKeys } from './decide-keys.ts';
@@ -110,7 +104,7 @@ function databaseOf({ database }: TesseraObservation): TesseraDatabase {
   const { credentials } = authentication;
   if (!credentials) throw new Error('the database credentials are unknown');
   const keyDer = createPrivateKey(credentials.key).export({ format: 'der', type: 'pkcs8' }).toString('base64');
-  return { ...to, client: { certificate: credentials.certificate, keyDer } };
+  return { ...to, client: { ...credentials, keyDer } };
 }
 
 export function podPlanOf(
@@ -141,7 +135,6 @@ export function podPlanOf(
     resources: tessera.spec.resources as TesseraPodPlan['resources'],
     sidecarResources: tessera.spec.sidecar?.resources,
     payloads: payloadsOf(plan),
-    relaysQ2T: relaysQ2T(plan),
     storage: database.embedded ? { ...storage, size: String(storage.size) } : undefined,
     regions: regionsOf(observation.consortium, tessera.spec.organization),
     databasePods: databasePods(database),

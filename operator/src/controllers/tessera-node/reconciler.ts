@@ -52,7 +52,7 @@ import { organizationNamespaceOf } from './organization-namespace.ts';
 import { readPasswordVersion } from './password-version.ts';
 import { accessOf, parentOf, planOf, podPlanOf } from './plan.ts';
 import { createClaimToLoad } from './restore.ts';
-import { applyDeletionPolicy, readTerminatingClaim, recordKeys, volumesOf } from './retention.ts';
+import { applyDeletionPolicy, readTerminatingClaim, recordDatabase, recordKeys, volumesOf } from './retention.ts';
 import { endsService, type Restart, type Rollout, rollout, rolloutEventMessage, turnIsOver } from './rollout/decide.ts';
 import { EvictionTurns, TURN_POLL_SECONDS } from './rollout/eviction-turns.ts';
 import { status, verdict } from './status.ts';
@@ -144,6 +144,8 @@ export class TesseraNodeReconciler {
       ...applied.observation,
       tesseraSidecars: await this.#tesseraSidecars.read(applied.observation),
     };
+    if (gathered.statefulSet && gathered.databaseRecord && !remnantProblem(observation))
+      await rejections.attempt(() => recordDatabase(this.#deps, observation));
     const result = verdict(observation, findings, decision);
     if (result.kind === 'ready' && !rejections.interrupted) {
       const of = { namespace, name: tessera.metadata.name, label: CONFIG_LABEL, value: 'tessera' };
@@ -154,6 +156,8 @@ export class TesseraNodeReconciler {
     if (this.#evictions.involves(id)) return { kind: 'requeue', afterSeconds: TURN_POLL_SECONDS };
     if (findings.some((finding) => USER_SECRETS.has(finding.reason)))
       return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.userSecrets };
+    // The database can return without a change in the cluster.
+    if (result.reason === reasons.DatabaseMissing) return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.notReady };
     if (result.kind === 'stalled') return { kind: 'stalled', reason: result.reason, message: result.message };
     if (result.kind !== 'ready') return { kind: 'requeue', afterSeconds: REQUEUE_SECONDS.notReady };
     const untilRotation = secondsUntilRotation(observation, this.#deps.now());
@@ -214,6 +218,7 @@ export class TesseraNodeReconciler {
     if (findings[0]?.reason === reasons.DatabaseLoading) await createClaimToLoad(this.#deps, observation);
     const blocked = findings.some((finding) => finding.blocks === 'template' || !observation.statefulSet);
     if (blocked || rejections.interrupted) return { observation, findings };
+    if (!observation.statefulSet) await recordDatabase(this.#deps, observation);
     const declared = await this.#declareWorkload(observation, observation.certificates![0]!);
     const surge = observation.tessera.spec.replicas === 1 ? surgeSince(observation.statefulSet) : undefined;
     const statefulSet = await this.#applyStatefulSet(withSurge(declared, surge), observation.statefulSet);

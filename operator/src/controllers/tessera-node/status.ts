@@ -33,6 +33,7 @@ import {
   sidecarReports,
   versionSupported,
 } from './conditions.ts';
+import { decideIdentity, identityVerdict } from './database-identity.ts';
 import { pinnedPublicKey, removedKeys } from './decide-keys.ts';
 import { remnantProblem } from './decide-remnants.ts';
 import { externalEndpoint } from './exposure.ts';
@@ -67,7 +68,7 @@ function healthVerdict(observation: TesseraObservation, findings: readonly Findi
     };
   }
   const restart = rolloutVerdict(rollout);
-  const problem = blameDns(podVerdict(observation), dnsOf(observation));
+  const problem = identityVerdict(observation) ?? blameDns(podVerdict(observation), dnsOf(observation));
   return problem ?? notWritable(observation, restart) ?? restart ?? serving(observation);
 }
 
@@ -292,12 +293,15 @@ function databaseStatus(observation: TesseraObservation): TesseraNodeStatus['dat
           reachable: condition.status === 'True',
           ...(condition.status === 'False' ? { message: condition.message.slice(0, 1024) } : {}),
         };
-  if (database.kind === 'embedded') return { kind: 'Embedded', ...reachable };
+  const { expected, state = observation.tessera.status?.database?.state } = decideIdentity(observation);
+  const identity = { ...(expected.id && { id: expected.id }), ...(state && { state }) };
+  if (database.kind === 'embedded') return { kind: 'Embedded', ...reachable, ...identity };
   return {
     kind: database.cloudNativePg ? 'CloudNativePG' : 'Postgres',
     host: database.host,
     authentication: database.authentication.kind === 'password' ? 'Password' : 'Certificate',
     ...reachable,
+    ...identity,
   };
 }
 

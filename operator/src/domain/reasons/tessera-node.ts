@@ -57,6 +57,8 @@ export const reasons = {
   DatabaseCredentialsNotFound: 'DatabaseCredentialsNotFound',
   /** The first start waits for the backup of `spec.database.restore`. */
   DatabaseLoading: 'DatabaseLoading',
+  /** The database is empty or another one, so Tessera serves no node. */
+  DatabaseMissing: 'DatabaseMissing',
   DatabaseReachable: 'DatabaseReachable',
   DatabaseUnreachable: 'DatabaseUnreachable',
   /** Existing payloads are served, but new ones cannot be stored. */

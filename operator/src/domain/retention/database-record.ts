@@ -1,4 +1,7 @@
-/** An external database outlives its resource too, but cannot be annotated. An empty ConfigMap carries its record. */
+/**
+ * An external database outlives its resource too, but cannot be annotated, so a ConfigMap carries its record. Every
+ * TesseraNode has this ConfigMap, because it also holds the identity of its database.
+ */
 
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import type { ConfigMap } from '@quorum-operator/common/kube/manifests.ts';

@@ -25,7 +25,10 @@ export interface Retained {
 }
 
 /** Merges the records of the objects that will stay. */
-export function recordedKeys(resource: ObjectHead, retained: Retained | undefined): UsedKeys {
+export function recordedKeys(
+  resource: ObjectHead,
+  retained: Pick<Retained, 'claims' | 'created'> | undefined,
+): UsedKeys {
   const staying = [...(retained?.created ?? []), ...(retained?.claims ?? [])].filter(
     (one) => !isLeaving(resource, one),
   );

@@ -86,9 +86,9 @@ export function remnantFinding<Scope extends string>(
     ? remnants.filter((remnant) => lostKeys(remnant).length > 0)
     : remnants.filter((remnant) => missingSecrets.length > 0 && !usedKeys(resource, remnant) && provesKeys(remnant));
   const earlier = `an earlier ${resource.kind} ${resource.metadata.name}`;
-  // A key that the garbage collector is about to delete must not become the new resource's key.
+  // A key or a database record that the garbage collector is about to delete must not become the new resource's.
   const leaving = remnants.filter(
-    (one) => isLeaving(resource, one) && (one.kind === 'Secret' || witnesses.includes(one)),
+    (one) => isLeaving(resource, one) && (one.kind === 'Secret' || one.kind === 'ConfigMap' || witnesses.includes(one)),
   );
   if (leaving.length > 0) {
     const message = `Waiting for Kubernetes to delete ${listed(leaving)}, which ${earlier} used.`;

@@ -149,7 +149,7 @@ spec:
 apiVersion: v1
 kind: Secret
 metadata:
-  name: alpha-tessera-config-b4458d12
+  name: alpha-tessera-config-52329b28
   namespace: demo-alpha
   labels:
     app.kubernetes.io/managed-by: quorum-operator
@@ -206,17 +206,8 @@ decoded:
           sslConfigType: SERVER_AND_CLIENT
           tls: STRICT
       - app: Q2T
-        bindingAddress: https://0.0.0.0:9101
         communicationType: REST
-        serverAddress: https://alpha-tessera.demo-alpha.svc:9101
-        sslConfig:
-          serverTlsCertificatePath: /tls/tls.crt
-          serverTlsKeyPath: /tls/tls.key
-          serverTrustCertificates:
-            - /config/nodes-ca.crt
-          serverTrustMode: CA
-          sslConfigType: SERVER_ONLY
-          tls: STRICT
+        serverAddress: unix:/run/third-party/q2t.sock
       - app: ThirdParty
         communicationType: REST
         serverAddress: unix:/run/third-party/tessera.sock
@@ -245,6 +236,13 @@ decoded:
     peers:
       - name: bravo/bravo-tessera
         url: https://bravo-tessera.demo-bravo.svc.cluster.local:9000/
+    q2tRelay:
+      expectedFile: /etc/quorum/database/database.json
+      forgottenKeys: []
+      listen:
+        port: 9101
+      nodesCa: NODES
+      socket: /run/third-party/q2t.sock
     tessera:
       p2p: https://127.0.0.1:9000
       publicKeys:
@@ -261,6 +259,10 @@ decoded:
       masterSecretFile: /run/tessera-keys/master-secret
       passwordFile: /etc/quorum/database-password/password
       templateFile: /etc/quorum/tessera-keys/config.json
+    database:
+      expectedFile: /etc/quorum/database/database.json
+      place:
+        directory: /data
     directory: /run/tessera-keys
     keys:
       - name: default
@@ -383,6 +385,12 @@ spec:
             - name: database-password
               mountPath: /etc/quorum/database-password
               readOnly: true
+            - name: database-record
+              mountPath: /etc/quorum/database
+              readOnly: true
+            - name: data
+              mountPath: /data
+              readOnly: true
             - name: key-files
               mountPath: /run/tessera-keys
             - name: keys-tmp
@@ -460,6 +468,9 @@ spec:
             - name: third-party
               mountPath: /run/third-party
               readOnly: true
+            - name: database-record
+              mountPath: /etc/quorum/database
+              readOnly: true
             - name: data
               mountPath: /data
               readOnly: true
@@ -472,7 +483,7 @@ spec:
           command:
             - /bin/sh
             - -c
-            - ulimit -c 0 && echo 0 > /proc/self/coredump_filter && unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS && umask 007 && rm -f /run/third-party/tessera.sock && exec /tessera/bin/tessera "$@"
+            - ulimit -c 0 && echo 0 > /proc/self/coredump_filter && unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS && umask 007 && rm -f /run/third-party/tessera.sock && rm -f /run/third-party/q2t.sock && exec /tessera/bin/tessera "$@"
             - /tessera/bin/tessera
           args:
             - -configfile
@@ -555,7 +566,7 @@ spec:
       volumes:
         - name: config
           secret:
-            secretName: alpha-tessera-config-b4458d12
+            secretName: alpha-tessera-config-52329b28
             defaultMode: 288
             items:
               - key: config.json
@@ -570,7 +581,7 @@ spec:
             defaultMode: 288
         - name: keys-config
           secret:
-            secretName: alpha-tessera-config-b4458d12
+            secretName: alpha-tessera-config-52329b28
             defaultMode: 288
             items:
               - key: keys.json
@@ -607,7 +618,7 @@ spec:
             sizeLimit: 256Mi
         - name: companion-config
           secret:
-            secretName: alpha-tessera-config-b4458d12
+            secretName: alpha-tessera-config-52329b28
             defaultMode: 288
             items:
               - key: companion.json
@@ -623,6 +634,10 @@ spec:
         - name: members-ca
           configMap:
             name: members-ca
+            defaultMode: 292
+        - name: database-record
+          configMap:
+            name: alpha-tessera-tesseranode-used-keys
             defaultMode: 292
         - name: companion-tmp
           emptyDir:

@@ -22,9 +22,13 @@ export interface DatabaseFile {
   readonly pieces: AsyncIterable<Uint8Array>;
 }
 
+export async function databaseFileName(directory: string): Promise<string | undefined> {
+  return (await readdir(directory)).find((file) => FILE.test(file));
+}
+
 /** Returns undefined if there is no database yet. Throws if the file is written continuously. */
 export async function databaseFile(directory: string): Promise<DatabaseFile | undefined> {
-  const name = (await readdir(directory)).find((file) => FILE.test(file));
+  const name = await databaseFileName(directory);
   if (name === undefined) return undefined;
   const path = join(directory, name);
   const until = Date.now() + MAX_WAIT_MS;

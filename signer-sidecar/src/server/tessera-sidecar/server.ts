@@ -25,6 +25,7 @@ import { reach, reachRequest } from '../evidence/reach.ts';
 import { readEvidence } from '../evidence/read.ts';
 import { databaseFile } from './database-file.ts';
 import { localTessera, peerTessera, tesseraBySocket } from './http-client.ts';
+import { IdentityCheck } from './identity.ts';
 import { Introductions } from './introductions.ts';
 import { type MetricLabels, stateMetrics, tesseraMetrics, upMetric } from './metrics.ts';
 import { factsOf, P2p } from './p2p.ts';
@@ -61,10 +62,15 @@ export async function startTesseraSidecar(config: TesseraSidecarConfig, log: Log
   });
   const { databaseDirectory } = config;
   const freeBytes = databaseDirectory === undefined ? undefined : () => freeBytesIn(databaseDirectory);
+  const q2t = config.q2tRelay && {
+    config: config.q2tRelay,
+    identityCheck: new IdentityCheck(config.q2tRelay.expectedFile, tesseraBySocket(config.q2tRelay.socket), tessera),
+  };
   const watch = new TesseraWatch({
     tessera,
     p2p,
     introductions,
+    identityCheck: q2t?.identityCheck,
     publicKeys: config.tessera.publicKeys,
     freeBytes,
     log,
@@ -102,7 +108,7 @@ export async function startTesseraSidecar(config: TesseraSidecarConfig, log: Log
   });
   limitConnections(ops);
   limitConnections(probes);
-  const relay = config.q2tRelay && { config: config.q2tRelay, server: q2tRelay(config.q2tRelay, files) };
+  const relay = q2t && { config: q2t.config, server: q2tRelay(q2t.config, files, q2t.identityCheck) };
   const reload = (next: TlsFiles): void => {
     ops.setSecureContext(secureContext(next));
     relay?.server.setSecureContext(relayContext(relay.config, next));
@@ -205,7 +211,7 @@ async function metrics({ config, tessera, watch, peers }: OpsParts): Promise<str
 }
 
 async function status({ config, watch, peers, dns, files }: OpsParts): Promise<TesseraStatus> {
-  const [{ up, version, publicKeys, missingKeys, database, served }, ready] = await Promise.all([
+  const [{ up, version, publicKeys, missingKeys, database, identity, served }, ready] = await Promise.all([
     watch.get(),
     watch.ready(),
   ]);
@@ -218,6 +224,7 @@ async function status({ config, watch, peers, dns, files }: OpsParts): Promise<T
     ...(publicKeys === undefined ? {} : { publicKeys }),
     missingKeys,
     database,
+    identity,
     peers: peers.status(),
     certificate: { file: factsOf(files.cert), ...(served === undefined ? {} : { served }) },
     jvm: jvmFacts(processes.filter(({ container }) => container === 'tessera')),

@@ -1,4 +1,5 @@
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { SendRequest } from './http-client.ts';
 
 const TIMEOUT_MS = 2_000;
@@ -45,15 +46,20 @@ export class Tessera {
    * @returns the reason after a server error or no response; otherwise undefined
    */
   async testWrite(): Promise<string | undefined> {
-    const body = JSON.stringify({
-      payload: Buffer.from('looked at by its companion').toString('base64'),
-      from: this.#sender,
-    });
+    const stored = await this.storeRaw('looked at by its companion');
+    return 'refusal' in stored ? stored.refusal : undefined;
+  }
+
+  /** Stores a payload that is never distributed. Returns its hash in base64, or the reason after a server error or no response. */
+  async storeRaw(content: string): Promise<{ hash: string } | { refusal: string | undefined }> {
+    const body = JSON.stringify({ payload: Buffer.from(content).toString('base64'), from: this.#sender });
     try {
       const { status, text } = await this.#send('/storeraw', { body, timeoutMs: STORE_TIMEOUT_MS });
-      return status >= 500 ? `Tessera returned HTTP ${status}: ${text.slice(0, 300)}` : undefined;
+      const hash = status === 200 ? (parseJson(text) as { key?: unknown } | undefined)?.key : undefined;
+      if (typeof hash === 'string') return { hash };
+      return { refusal: status >= 500 ? `Tessera returned HTTP ${status}: ${text.slice(0, 300)}` : undefined };
     } catch (error) {
-      return `a test write got no response: ${messageOf(error)}`;
+      return { refusal: `a test write got no response: ${messageOf(error)}` };
     }
   }
 

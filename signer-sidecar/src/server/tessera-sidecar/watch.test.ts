@@ -33,6 +33,20 @@ it('reports a read-only database, keeps the pod ready and retries the write soon
   expect(testWrite).toHaveBeenCalledTimes(3);
 });
 
+it('the pod is not ready and writes nothing while its database is foreign', async () => {
+  const testWrite = vi.fn(async () => undefined);
+  const watch = new TesseraWatch({
+    tessera: { up: async () => true, facts: async () => ({ publicKeys: ['key'] }), testWrite },
+    p2p: { database: async () => ({ state: 'reachable' }), servedCertificate: async () => undefined },
+    introductions: { ensure: () => true },
+    identityCheck: { poll: async () => undefined, identity: { state: 'foreign' }, mayServe: false },
+    publicKeys: ['key'],
+    log: pino({ level: 'silent' }),
+  });
+  expect([await watch.ready(), (await watch.get()).identity]).toEqual([false, { state: 'foreign' }]);
+  expect(testWrite).not.toHaveBeenCalled();
+});
+
 it('the sidecar is not ready until the peers are registered', async () => {
   let introduced = false;
   const watch = new TesseraWatch({

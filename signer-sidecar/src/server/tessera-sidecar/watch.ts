@@ -1,14 +1,19 @@
 /** Caches Tessera's health for the probes, status and metrics. */
 
+import { waitAtMost } from '@quorum-operator/common/base/timeout.ts';
+import type { DatabaseIdentity } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { CertificateFacts, DatabaseState } from '@quorum-operator/common/contracts/tessera-status.ts';
 import type { Logger } from 'pino';
 import { DatabaseProbe } from './database.ts';
+import type { IdentityCheck } from './identity.ts';
 import type { Introductions } from './introductions.ts';
 import type { P2p } from './p2p.ts';
 import type { Tessera } from './tessera.ts';
 import { WriteProbe } from './write-probe.ts';
 
 const FAILURES_UNTIL_DOWN = 2;
+/** The kubelet allows three seconds for the whole check. A slower lookup counts at the next one. */
+const IDENTITY_WAIT_MS = 500;
 
 export interface TesseraObservation {
   readonly up: boolean;
@@ -17,6 +22,9 @@ export interface TesseraObservation {
   /** Configured public keys that Tessera does not list. */
   readonly missingKeys: readonly string[];
   readonly database: DatabaseState;
+  readonly identity?: DatabaseIdentity | undefined;
+  /** Whether the Q2T relay admits requests. */
+  readonly mayServe: boolean;
   /** Whether the peers have been registered with Tessera. */
   readonly introduced: boolean;
   readonly served?: CertificateFacts;
@@ -26,6 +34,8 @@ export interface TesseraWatchParts {
   readonly tessera: Pick<Tessera, 'up' | 'facts' | 'testWrite'>;
   readonly p2p: Pick<P2p, 'database' | 'servedCertificate'>;
   readonly introductions: Pick<Introductions, 'ensure'>;
+  /** Absent without the Q2T relay. */
+  readonly identityCheck?: Pick<IdentityCheck, 'poll' | 'identity' | 'mayServe'> | undefined;
   /** Public keys that Tessera must have, in base64. */
   readonly publicKeys: readonly string[];
   /** Free space on the volume of an embedded database. */
@@ -55,12 +65,12 @@ export class TesseraWatch {
   }
 
   async ready(): Promise<boolean> {
-    const { up, missingKeys, database, introduced } = await this.get();
-    return up && missingKeys.length === 0 && introduced && database.state !== 'unreachable';
+    const { up, missingKeys, database, introduced, mayServe } = await this.get();
+    return up && missingKeys.length === 0 && introduced && mayServe && database.state !== 'unreachable';
   }
 
   async #observe(): Promise<TesseraObservation> {
-    const { tessera, p2p, publicKeys, introductions } = this.#parts;
+    const { tessera, p2p, publicKeys, introductions, identityCheck } = this.#parts;
     const [up, facts] = await Promise.all([tessera.up(), tessera.facts()]);
     const missingKeys = publicKeys.filter((key) => !facts.publicKeys?.includes(key));
     const own = facts.publicKeys?.[0];
@@ -71,8 +81,10 @@ export class TesseraWatch {
       p2p.servedCertificate(),
     ]);
     const settled = this.#settled(found);
-    if (!up || found.state === 'unreachable') this.#writes.expire();
-    const refusal = settled.state === 'reachable' ? await this.#writes.refusal() : undefined;
+    if (identityCheck && found.state === 'reachable') await waitAtMost(identityCheck.poll(), IDENTITY_WAIT_MS);
+    const { identity, mayServe = true } = identityCheck ?? {};
+    if (!up || found.state === 'unreachable' || !mayServe) this.#writes.expire();
+    const refusal = settled.state === 'reachable' && mayServe ? await this.#writes.refusal() : undefined;
     const database: DatabaseState = refusal === undefined ? settled : { state: 'readOnly', message: refusal };
     const introduced = introductions.ensure(up);
     const observation = {
@@ -80,6 +92,8 @@ export class TesseraWatch {
       ...facts,
       missingKeys,
       database,
+      identity,
+      mayServe,
       introduced,
       ...(served === undefined ? {} : { served }),
     };
@@ -93,10 +107,10 @@ export class TesseraWatch {
     return { state: 'unknown', message: found.message };
   }
 
-  #logChange({ up, missingKeys, database }: TesseraObservation): void {
-    const state = `${up} ${missingKeys.join()} ${database.state}`;
+  #logChange({ up, missingKeys, database, identity }: TesseraObservation): void {
+    const state = `${up} ${missingKeys.join()} ${database.state} ${identity?.state}`;
     if (state === this.#logged) return;
     this.#logged = state;
-    this.#parts.log.info({ event: 'tessera_state', up, missingKeys, database }, 'Tessera state changed');
+    this.#parts.log.info({ event: 'tessera_state', up, missingKeys, database, identity }, 'Tessera state changed');
   }
 }

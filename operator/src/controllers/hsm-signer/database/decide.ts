@@ -2,16 +2,13 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { ABANDON_DATABASE, CLOSE_DATABASE } from '@quorum-operator/common/api/signer-database.ts';
+import { ABANDON_DATABASE, CLOSE_DATABASE, UNKNOWN_ID } from '@quorum-operator/common/api/signer-database.ts';
 import type { DatabaseIdentity, ExpectedDatabase } from '@quorum-operator/common/contracts/signer-database.ts';
 import { databaseNode } from '../../../domain/gateway/database-node.ts';
 import { signerDatabase } from '../../../domain/gateway/signer.ts';
 import type { SignerObservation } from '../observation.ts';
 import { nextQuorum } from './quorum.ts';
 import { type DatabaseRecord, knownRecord, nodeOf, type Place } from './record.ts';
-
-/** Value of the abandon annotation for a database whose identity no gateway has reported. */
-export const UNKNOWN_ID = 'unknown';
 
 type State = NonNullable<HsmSignerStatus['database']>['state'];
 

@@ -1,11 +1,11 @@
 import { DATABASE_LOADED } from '@quorum-operator/common/api/backup.ts';
 import type { HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
-import { ABANDON_DATABASE, CLOSE_DATABASE } from '@quorum-operator/common/api/signer-database.ts';
+import { ABANDON_DATABASE, CLOSE_DATABASE, UNKNOWN_ID } from '@quorum-operator/common/api/signer-database.ts';
 import { reasons } from '../../../domain/reasons/hsm-signer.ts';
 import { podIsReady } from '../../../domain/workload/pod-status/pod.ts';
 import { getCondition, type Verdict } from '../../../runtime/conditions.ts';
 import type { SignerObservation } from '../observation.ts';
-import { type DatabaseDecision, decideDatabase, UNKNOWN_ID } from './decide.ts';
+import { type DatabaseDecision, decideDatabase } from './decide.ts';
 import { fenceStatus } from './fence.ts';
 import { describePlace } from './record.ts';
 

@@ -1,4 +1,5 @@
 import { ports, TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names.ts';
+import { DATABASE_FILE } from '@quorum-operator/common/contracts/signer-database.ts';
 import type { TesseraKeysConfigInput } from '@quorum-operator/common/contracts/tessera-keys-config.ts';
 import type { TesseraSidecarConfigInput } from '@quorum-operator/common/contracts/tessera-sidecar-config.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
@@ -8,18 +9,28 @@ import { type TesseraParent, tesseraLabels } from '../../../domain/tessera/paren
 import { shortHash, stableJson } from '../../../domain/workload/children/hash.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { logFiles } from './logging.ts';
-import { keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths, tesseraSidecarPaths } from './paths.ts';
+import {
+  DATABASE_RECORD_PATH,
+  keysPaths,
+  Q2T_SOCKET,
+  THIRD_PARTY_SOCKET,
+  tesseraPaths,
+  tesseraSidecarPaths,
+} from './paths.ts';
 import {
   hasPassword,
   MEMBERS_FILE,
   MEMBERS_PASSWORD,
   NODES_CA_FILE,
   plannedVaults,
-  relaysQ2T,
   type TesseraKeyPlan,
   type TesseraPlan,
   tesseraConfig,
 } from './tessera-config.ts';
+
+const EXPECTED_FILE = `${DATABASE_RECORD_PATH}/${DATABASE_FILE}`;
+/** The database client's key as PEM, for the `keys` container. */
+export const DATABASE_KEY_FILE = 'database.key';
 
 export function tesseraSidecarConfig(parent: TesseraParent, plan: TesseraPlan): TesseraSidecarConfigInput {
   const { database } = plan;
@@ -40,14 +51,13 @@ export function tesseraSidecarConfig(parent: TesseraParent, plan: TesseraPlan): 
     ...(database.kind === 'embedded'
       ? { databaseDirectory: tesseraPaths.data }
       : { database: { host: database.host, port: database.port, name: database.name, user: database.user } }),
-    ...(relaysQ2T(plan) && {
-      q2tRelay: {
-        listen: { port: ports.tesseraQ2T },
-        socket: Q2T_SOCKET,
-        nodesCa: plan.nodesCa,
-        forgottenKeys: [...plan.forgottenKeys!],
-      },
-    }),
+    q2tRelay: {
+      listen: { port: ports.tesseraQ2T },
+      socket: Q2T_SOCKET,
+      nodesCa: plan.nodesCa,
+      forgottenKeys: [...(plan.forgottenKeys ?? [])],
+      expectedFile: EXPECTED_FILE,
+    },
     peers: plan.peers.map(({ name, url }) => ({ name, url })),
     membersCaFiles: [`${tesseraSidecarPaths.membersCa}/ca.crt`],
     evidence: {
@@ -98,7 +108,17 @@ export function keysConfig(parent: TesseraParent, plan: TesseraPlan): TesseraKey
           },
         }
       : {}),
+    database: { expectedFile: EXPECTED_FILE, place: databasePlace(plan) },
   };
+}
+
+function databasePlace({ database }: TesseraPlan): NonNullable<TesseraKeysConfigInput['database']>['place'] {
+  if (database.kind === 'embedded') return { directory: tesseraPaths.data };
+  const { host, port, name, user, client } = database;
+  const login = client
+    ? { certFile: `${keysPaths.config}/database.crt`, keyFile: `${keysPaths.config}/${DATABASE_KEY_FILE}` }
+    : { passwordFile: `${keysPaths.databasePassword}/password` };
+  return { host, port, database: name, user, caFile: `${keysPaths.config}/database-ca.crt`, ...login };
 }
 
 export const CONFIG_LABEL = 'quorum-operator.io/config';
@@ -118,7 +138,7 @@ export function configSecret(parent: TesseraParent, plan: TesseraPlan): Secret {
     [KEYS_FILE]: stableJson(keysConfig(parent, plan)),
     [NODES_CA_FILE]: plan.nodesCa,
     ...(plan.database.kind === 'postgres' ? { 'database-ca.crt': plan.database.caBundle } : {}),
-    ...(client ? { 'database.crt': client.certificate } : {}),
+    ...(client ? { 'database.crt': client.certificate, [DATABASE_KEY_FILE]: client.key } : {}),
     ...logFiles(plannedVaults(plan)),
   };
   const binary = {
@@ -140,6 +160,6 @@ export function configSecret(parent: TesseraParent, plan: TesseraPlan): Secret {
 
 export function tesseraFiles(configuration: Secret): string[] {
   return Object.keys(configuration.data ?? {})
-    .filter((file) => file !== TESSERA_SIDECAR_FILE && file !== KEYS_FILE)
+    .filter((file) => ![TESSERA_SIDECAR_FILE, KEYS_FILE, DATABASE_KEY_FILE].includes(file))
     .sort();
 }

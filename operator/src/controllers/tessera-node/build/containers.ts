@@ -10,15 +10,22 @@ import { initSidecarContainer, sidecarContainer } from '../../../domain/workload
 import { containerResources } from '../../../domain/workload/sizing/resources.ts';
 import { KEYS_FILE } from './config.ts';
 import { logOptions } from './logging.ts';
-import { keysPaths, Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths, tesseraSidecarPaths } from './paths.ts';
+import {
+  DATABASE_RECORD_PATH,
+  keysPaths,
+  Q2T_SOCKET,
+  THIRD_PARTY_SOCKET,
+  tesseraPaths,
+  tesseraSidecarPaths,
+} from './paths.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
 import { MEMBERS_PASSWORD } from './tessera-config.ts';
 
 /**
- * Shell commands that prepare the socket. A socket left by a killed process would keep Tessera from starting. The umask
+ * Shell commands that prepare the sockets. A socket left by a killed process would keep Tessera from starting. The umask
  * gives write access to the sidecar, which runs as another user in the pod's group.
  */
-const SOCKET_READY = ['umask 007', `rm -f ${THIRD_PARTY_SOCKET}`];
+const SOCKET_READY = ['umask 007', `rm -f ${THIRD_PARTY_SOCKET}`, `rm -f ${Q2T_SOCKET}`];
 
 /** Time for a pod's deletion to reach every Kubernetes node. */
 const DRAIN_SECONDS = 5;
@@ -46,12 +53,7 @@ export function tesseraContainer(parent: TesseraParent, plan: TesseraPodPlan): C
     name: 'tessera',
     image: plan.images.tessera,
     imagePullPolicy: 'IfNotPresent',
-    command: hardenedCommand('/tessera/bin/tessera', [
-      NO_OTHER_OPTIONS,
-      ...SOCKET_READY,
-      ...(plan.relaysQ2T ? [`rm -f ${Q2T_SOCKET}`] : []),
-      ...secretVariables(plan),
-    ]),
+    command: hardenedCommand('/tessera/bin/tessera', [NO_OTHER_OPTIONS, ...SOCKET_READY, ...secretVariables(plan)]),
     args: ['-configfile', `${folder}/config.json`],
     ...REPORT_ERRORS,
     env: [
@@ -115,6 +117,13 @@ function vaultMounts(plan: TesseraPodPlan): VolumeMount[] {
   );
 }
 
+function databaseMounts({ storage }: TesseraPodPlan): VolumeMount[] {
+  return [
+    { name: 'database-record', mountPath: DATABASE_RECORD_PATH, readOnly: true },
+    ...(storage ? [{ name: 'data', mountPath: tesseraPaths.data, readOnly: true }] : []),
+  ];
+}
+
 /** Writes keys and credentials to memory. Only this init container mounts the key Secrets. */
 export function keysContainer(parent: TesseraParent, plan: TesseraPodPlan): Container {
   return initSidecarContainer({
@@ -135,6 +144,7 @@ export function keysContainer(parent: TesseraParent, plan: TesseraPodPlan): Cont
         }),
       ),
       ...(plan.password ? [{ name: 'database-password', mountPath: keysPaths.databasePassword, readOnly: true }] : []),
+      ...databaseMounts(plan),
       { name: 'key-files', mountPath: tesseraPaths.keyFiles },
       { name: 'keys-tmp', mountPath: '/tmp' },
     ],
@@ -174,7 +184,7 @@ export function tesseraSidecarContainer(parent: TesseraParent, plan: TesseraPodP
       { name: 'organization-ca', mountPath: tesseraSidecarPaths.organizationCa, readOnly: true },
       { name: 'members-ca', mountPath: tesseraSidecarPaths.membersCa, readOnly: true },
       { name: 'third-party', mountPath: tesseraPaths.thirdParty, readOnly: true },
-      ...(plan.storage ? [{ name: 'data', mountPath: tesseraPaths.data, readOnly: true }] : []),
+      ...databaseMounts(plan),
       { name: 'companion-tmp', mountPath: '/tmp' },
     ],
   });

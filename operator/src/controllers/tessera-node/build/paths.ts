@@ -15,8 +15,11 @@ export const tesseraPaths = {
 /** Socket of Tessera's ThirdParty server, in both containers. A Unix socket path has at most 107 bytes. */
 export const THIRD_PARTY_SOCKET = `${tesseraPaths.thirdParty}/tessera.sock`;
 
-/** Socket of Tessera's Q2T server while the Tessera sidecar relays it. */
+/** Socket of Tessera's Q2T server, which the Tessera sidecar relays. */
 export const Q2T_SOCKET = `${tesseraPaths.thirdParty}/q2t.sock`;
+
+/** Mount path of the ConfigMap with database.json, in the `keys` container and the Tessera sidecar. */
+export const DATABASE_RECORD_PATH = '/etc/quorum/database';
 
 /** Mount paths in the `keys` init container. */
 export const keysPaths = {

@@ -31,7 +31,6 @@ export interface TesseraPodPlan {
   readonly resources?: ResourceRequirements | undefined;
   readonly sidecarResources?: Requirements | undefined;
   readonly payloads: PayloadAccess;
-  readonly relaysQ2T?: boolean | undefined;
   /** Volume of the embedded database. Absent with Postgres, where the pod has no state. */
   readonly storage?: { readonly size: string; readonly storageClassName?: string | undefined } | undefined;
   /** Regions in which the pod may run. Empty allows any. */

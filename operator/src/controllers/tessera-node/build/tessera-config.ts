@@ -1,6 +1,6 @@
 import type { VaultKey } from '@quorum-operator/common/api/tessera-vault.ts';
 import { ports } from '@quorum-operator/common/base/names.ts';
-import { hostNames, peerUrl, type TesseraParent } from '../../../domain/tessera/parent.ts';
+import { peerUrl, type TesseraParent } from '../../../domain/tessera/parent.ts';
 import { vaultKeyData, vaultKinds } from '../../../domain/tessera/vaults.ts';
 import type { TesseraConfiguration } from '../config-schema.ts';
 import { Q2T_SOCKET, THIRD_PARTY_SOCKET, tesseraPaths } from './paths.ts';
@@ -19,6 +19,8 @@ export type TesseraDatabase =
       readonly client?:
         | {
             readonly certificate: string;
+            /** PEM. */
+            readonly key: string;
             /** Base64 PKCS#8 DER, the only key format that the JDBC driver reads. */
             readonly keyDer: string;
           }
@@ -46,11 +48,6 @@ export interface TesseraPlan {
   readonly privacyEnhancements?: boolean | undefined;
   /** Public keys whose payloads the user has abandoned. */
   readonly forgottenKeys?: readonly string[] | undefined;
-}
-
-/** Tessera returns 500 for a forgotten key's payloads, which makes geth exit, so the sidecar then serves Q2T. */
-export function relaysQ2T({ forgottenKeys = [] }: Pick<TesseraPlan, 'forgottenKeys'>): boolean {
-  return forgottenKeys.length > 0;
 }
 
 /**
@@ -87,7 +84,7 @@ export function tesseraConfig(parent: TesseraParent, plan: TesseraPlan): Tessera
       enableMultiplePrivateStates: false,
     },
     jdbc: jdbc(plan.database),
-    serverConfigs: relaysQ2T(plan) ? servers(parent).map(withQ2TSocket) : servers(parent),
+    serverConfigs: servers(parent),
     peer: plan.peers.map(({ url }) => ({ url })),
     keys: keys(plan),
     alwaysSendTo: [],
@@ -97,12 +94,6 @@ export function tesseraConfig(parent: TesseraParent, plan: TesseraPlan): Tessera
 function servers(parent: TesseraParent): TesseraConfiguration['serverConfigs'] {
   const { tls, config } = tesseraPaths;
   const members = `${config}/${MEMBERS_FILE}`;
-  const server = {
-    tls: 'STRICT',
-    serverTrustMode: 'CA',
-    serverTlsKeyPath: `${tls}/tls.key`,
-    serverTlsCertificatePath: `${tls}/tls.crt`,
-  } as const;
   return [
     {
       app: 'P2P',
@@ -112,7 +103,10 @@ function servers(parent: TesseraParent): TesseraConfiguration['serverConfigs'] {
       bindingAddress: `https://0.0.0.0:${ports.tesseraPeer}`,
       properties: { partyInfoInterval: String(PARTY_INFO_INTERVAL_MS) },
       sslConfig: {
-        ...server,
+        tls: 'STRICT',
+        serverTrustMode: 'CA',
+        serverTlsKeyPath: `${tls}/tls.key`,
+        serverTlsCertificatePath: `${tls}/tls.crt`,
         sslConfigType: 'SERVER_AND_CLIENT',
         serverTrustStore: members,
         clientTrustMode: 'CA',
@@ -121,17 +115,8 @@ function servers(parent: TesseraParent): TesseraConfiguration['serverConfigs'] {
         clientTrustStore: members,
       },
     },
-    {
-      app: 'Q2T',
-      communicationType: 'REST',
-      serverAddress: `https://${hostNames(parent)[0]}:${ports.tesseraQ2T}`,
-      bindingAddress: `https://0.0.0.0:${ports.tesseraQ2T}`,
-      sslConfig: {
-        ...server,
-        sslConfigType: 'SERVER_ONLY',
-        serverTrustCertificates: [`${config}/${NODES_CA_FILE}`],
-      },
-    },
+    // The Tessera sidecar serves the Q2T port (ADR 0044).
+    { app: 'Q2T', communicationType: 'REST', serverAddress: `unix:${Q2T_SOCKET}` },
     {
       app: 'ThirdParty',
       communicationType: 'REST',
@@ -139,12 +124,6 @@ function servers(parent: TesseraParent): TesseraConfiguration['serverConfigs'] {
       serverAddress: `unix:${THIRD_PARTY_SOCKET}`,
     },
   ];
-}
-
-type ServerConfig = TesseraConfiguration['serverConfigs'][number];
-
-function withQ2TSocket(server: ServerConfig): ServerConfig {
-  return server.app === 'Q2T' ? { app: 'Q2T', communicationType: 'REST', serverAddress: `unix:${Q2T_SOCKET}` } : server;
 }
 
 export function plannedVaults({ keys: all }: Pick<TesseraPlan, 'keys'>): VaultKey[] {

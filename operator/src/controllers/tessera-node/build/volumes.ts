@@ -1,9 +1,10 @@
 import { objectNames, TESSERA_SIDECAR } from '@quorum-operator/common/base/names.ts';
 import type { Volume } from '@quorum-operator/common/kube/manifests.ts';
+import { databaseRecordName } from '../../../domain/retention/database-record.ts';
 import type { TesseraParent } from '../../../domain/tessera/parent.ts';
 import { vaultKinds, vaultVolumeName } from '../../../domain/tessera/vaults.ts';
 import { SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
-import { KEYS_FILE } from './config.ts';
+import { DATABASE_KEY_FILE, KEYS_FILE } from './config.ts';
 import type { TesseraPodPlan } from './pod-plan.ts';
 
 function secret(name: string, secretName: string, files?: Readonly<Record<string, string>>): Volume {
@@ -22,13 +23,15 @@ const configMap = (name: string): Volume => ({ name, configMap: { name, defaultM
 
 /** Secret volumes project only the items that a container reads. Decrypted keys and credentials stay in memory. */
 export function volumes(parent: TesseraParent, plan: TesseraPodPlan): Volume[] {
-  const keys: Record<string, string> = plan.password
-    ? { [KEYS_FILE]: KEYS_FILE, 'config.json': 'config.json' }
-    : { [KEYS_FILE]: KEYS_FILE };
+  const keys = [
+    KEYS_FILE,
+    ...(plan.password ? ['config.json'] : ['database.crt', DATABASE_KEY_FILE]),
+    ...(plan.storage ? [] : ['database-ca.crt']),
+  ];
   return [
     secret('config', plan.configSecret, sameNames(plan.configFiles)),
     secret('tls', objectNames.tls(parent.name)),
-    secret('keys-config', plan.configSecret, keys),
+    secret('keys-config', plan.configSecret, sameNames(keys)),
     ...plan.keys.map(({ name, secretName, file }) => secret(`key-${name}`, secretName, sameNames([file]))),
     ...(plan.password
       ? [secret('database-password', plan.password.secretName, { [plan.password.key]: 'password' })]
@@ -43,6 +46,7 @@ export function volumes(parent: TesseraParent, plan: TesseraPodPlan): Volume[] {
     configMap(objectNames.operatorCa),
     configMap(objectNames.organizationCa),
     configMap(objectNames.membersCa),
+    { ...configMap(databaseRecordName(parent.owner)), name: 'database-record' },
     { name: 'companion-tmp', emptyDir: { sizeLimit: '64Mi' } },
   ];
 }

@@ -54,7 +54,7 @@ describe('a pod on a cordoned Kubernetes node', () => {
     ['waits for a budget that an earlier operator process opened', { evictableElsewhere: true }, 'due', 0],
     [
       'cannot be evicted while its claim is Terminating',
-      { retained: { claims: [], created: [], needsRecord: false, risks: { VolumeTerminating: 'deleted' } } },
+      { retained: { claims: [], created: [], risks: { VolumeTerminating: 'deleted' } } },
       'held',
       0,
     ],

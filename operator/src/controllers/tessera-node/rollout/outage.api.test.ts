@@ -209,7 +209,7 @@ it('releases geth when the change to the Tessera is reverted', async () => {
   expect(await isTerminating('box')).toBe(false);
 });
 
-it('gives gateways the new default sender, and relays Q2T, when a key is forgotten', async () => {
+it('gives gateways the new default sender, and the relay the old one, when a key is forgotten', async () => {
   const sender = async () => JSON.parse((await peersFile(SENDERS_FILE)) ?? '{}').box;
   const [old] = (await get(TESSERANODES, 'box'))!.status!.publicKeys!;
   expect(await sender()).toBe(old);

@@ -37,7 +37,7 @@ export async function annotatePod(
 export async function refreshConfigMap(
   deps: Pick<ControllerDeps, 'client' | 'log'>,
   pod: Pod,
-  mount: 'peers' | 'policies',
+  mount: 'peers' | 'policies' | 'database-record',
   hash: string,
 ): Promise<void> {
   try {
