@@ -158,7 +158,7 @@ export async function startSigner(
     store,
     tickets,
     disabled: credentials?.disabled,
-    routes: routes.map((route) => keepingStops(credentials?.guard(route) ?? route, signer.recovery)),
+    routes: routes.map((route) => keepingStops(credentials?.guard(route) ?? route, signer)),
     selfTests: (all) =>
       runSelfTests(
         { organization, queries: store, chain: forwarding.nodes, key: service?.key, audit: audit(), written },

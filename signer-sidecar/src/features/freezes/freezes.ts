@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { accountFrozen, throwDatabaseError } from '../../base/errors.ts';
 import type { Account } from '../accounts/accounts.ts';
-import { type StopRecovery, UnrestoredServerError } from '../stops/recovery.ts';
+import { type StopRecovery, UnrestoredServerError } from './recovery.ts';
 import { awaitAccountLock, type Freeze, readFreezesOnServer } from './rows.ts';
 
 const LEASE_MS = 250;

@@ -12,8 +12,7 @@ import type { Store } from '../../adapters/store/store.ts';
 import { databaseUnavailable, throwDatabaseError } from '../../base/errors.ts';
 import { Repeater } from '../../base/repeater.ts';
 import type { AuditLog } from '../audit/log.ts';
-import { RecentStops } from '../stops/recent-stops.ts';
-import { type StopRecovery, UnrestoredServerError } from '../stops/recovery.ts';
+import { type StopRecovery, UnrestoredServerError } from '../freezes/recovery.ts';
 import type { NewTransaction } from '../transactions/rows.ts';
 import {
   checkIn,
@@ -44,6 +43,8 @@ export interface FailoverParts {
   readonly chain: ChainClient;
   readonly audit: AuditLog;
   readonly log: Logger;
+  /** See RecentStops. */
+  readonly stops: { copy(): Promise<unknown>; restore(withLifts: boolean): Promise<number> };
   /** Registers the accounts and their lineages, which a new server may lack, and reads those of other gateways. */
   readonly bindAccounts?: () => Promise<void>;
   /** Drops what this gateway has cached from a server that lacked stops. Signing resumes when it has resolved. */
@@ -51,7 +52,6 @@ export interface FailoverParts {
 }
 
 export class FailoverRecovery implements StopRecovery {
-  readonly stops: RecentStops;
   readonly #parts: FailoverParts;
   readonly #recent = new RecentTransactions();
   /** The server that has all recent transactions. */
@@ -64,7 +64,6 @@ export class FailoverRecovery implements StopRecovery {
 
   constructor(parts: FailoverParts) {
     this.#parts = parts;
-    this.stops = new RecentStops(parts.store);
   }
 
   remember(batch: RecentBatch): void {
@@ -119,14 +118,14 @@ export class FailoverRecovery implements StopRecovery {
   }
 
   async #check(): Promise<void> {
-    const { store, audit, log } = this.#parts;
-    await this.stops.copy();
+    const { store, audit, log, stops } = this.#parts;
+    await stops.copy();
     const { server, due, unchecked } = await readCheckIn(store, audit.node);
     const changed = server !== this.#server;
     if (changed || due) await this.#parts.bindAccounts?.();
     if (changed) {
       // First, because a lost transaction may have the nonce of a cancelled one.
-      const count = await this.stops.restore(unchecked);
+      const count = await stops.restore(unchecked);
       if (count > 0) log.error({ count }, 'restored stops that the database lost in a failover');
       const batches = this.#recent.notOn(server);
       await this.#restore(batches);

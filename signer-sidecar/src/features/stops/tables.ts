@@ -1,5 +1,6 @@
 /** The tables whose changes stop something, or lift a stop. Their triggers are created with `journaled` of migration 0051. */
 import type { Queries } from '../../adapters/store/store.ts';
+import type { AnyApproval } from '../approvals/approval.ts';
 import { recordRejection } from '../approvals/objections.ts';
 import { cancelAgain } from '../transactions/rows.ts';
 
@@ -34,7 +35,7 @@ export const STOP_TABLES: Readonly<Record<string, StopTable>> = {
   approval_votes: {},
   approval_requests: {
     afterChange: async (queries, { id, kind, closed }) =>
-      closed === 'rejected' && recordRejection(queries, { id, kind } as Parameters<typeof recordRejection>[1]),
+      closed === 'rejected' && recordRejection(queries, { id, kind } as Pick<AnyApproval, 'id' | 'kind'>),
   },
   // A veto stays with the change's content, so it is restored even if the change itself was lost.
   changes: { insertIf: "r.closed = 'rejected'" },

@@ -50,6 +50,7 @@ import { sendTransaction, sendTransfer } from '../../features/sending/send.ts';
 import { signTransactionOnly } from '../../features/sending/sign-transaction.ts';
 import { Authorization, type Authorizer } from '../../features/signing/authorization.ts';
 import { Signatures } from '../../features/signing/signatures.ts';
+import { RecentStops } from '../../features/stops/recent-stops.ts';
 import { OutcomeSweep } from '../../features/transactions/private-outcomes.ts';
 import { SendWindows } from '../../features/transactions/send-window.ts';
 import { Sender } from '../../features/transactions/sender.ts';
@@ -119,6 +120,7 @@ export class Signer {
   readonly accounts: Accounts;
   /** Exposed for the REST handlers. */
   readonly context: SignerServices;
+  readonly stops: RecentStops;
   /** Absent for the embedded database, which has no failover. */
   readonly recovery: FailoverRecovery | undefined;
   readonly #parts: SignerParts;
@@ -147,6 +149,7 @@ export class Signer {
       onGap: (gap) => log.error(gap, 'the database lost audit entries that this gateway had committed'),
     });
     const bind = (): Promise<void> => bindAccounts(store, this.accounts, parts.chainConfig);
+    this.stops = new RecentStops(store);
     this.recovery =
       store.kind === 'postgres'
         ? new FailoverRecovery({
@@ -154,6 +157,7 @@ export class Signer {
             chain,
             audit: this.#audit,
             log,
+            stops: this.stops,
             bindAccounts: bind,
             onRestored: parts.onRestored,
           })

@@ -1,8 +1,5 @@
-import type { RecentStops } from './recent-stops.ts';
-
 /** The part of FailoverRecovery that keeps a request from acting on a database server that may lack stops. */
 export interface StopRecovery {
-  readonly stops: Pick<RecentStops, 'copy'>;
   /** @throws RpcError database_unavailable, caused by UnrestoredServerError, until all gateways have checked the server */
   assertRestored(server: string): void;
   /** Like `assertRestored`, but waits a few seconds. Do not call it in a database transaction. */
