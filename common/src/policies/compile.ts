@@ -1,5 +1,7 @@
+import { hash } from 'node:crypto';
 import type { Policy } from '../api/policies.ts';
 import type { PolicyToken } from '../api/policy-tokens.ts';
+import { sortedJson } from '../base/canonical-json.ts';
 import { keccak256 } from '../ethereum/keccak.ts';
 import { canonicalPolicies, PoliciesInvalidError, type PolicySettings, policiesHash } from './document.ts';
 import { localTime, minutes, type Window } from './local-time.ts';
@@ -27,6 +29,8 @@ export interface TokenRules {
 
 export interface CompiledPolicy {
   name: string;
+  /** Hash of the declared policy without its name, so that a renamed policy can be recognized. */
+  fingerprint: string;
   /** Names of accounts, or `*`. */
   accounts: ReadonlySet<string>;
   everyone: boolean;
@@ -72,7 +76,10 @@ export interface PolicySnapshot {
 export function compilePolicies(list: readonly Policy[], settings: PolicySettings = {}): PolicySnapshot {
   const document = canonicalPolicies(list, settings);
   const payees = payeeBook(settings.payees);
-  const policies = withAddresses(list, settings.payees).map((policy) => compile(policy, payees));
+  const policies = withAddresses(list, settings.payees).map((policy, at) => ({
+    ...compile(policy, payees),
+    fingerprint: hash('sha256', sortedJson({ ...list[at], name: undefined })).slice(0, 16),
+  }));
   const declared = list.flatMap(({ selectors = [] }) => selectors.filter((text) => !text.startsWith('0x')));
   const signatures = new Map(declared.map((text) => [selectorOf(text), text]));
   return {
@@ -85,7 +92,7 @@ export function compilePolicies(list: readonly Policy[], settings: PolicySetting
   };
 }
 
-function compile(policy: Policy, payees: PayeeBook): CompiledPolicy {
+function compile(policy: Policy, payees: PayeeBook): Omit<CompiledPolicy, 'fingerprint'> {
   const { name, timeZone, hours = [], maxValuePerTransaction, maxValuePerDay, maxValuePerUserAndDay } = policy;
   try {
     localTime(new Date(0), timeZone);

@@ -18,7 +18,7 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
   beforeAll(async () => {
     await treasury.start();
     const creation = oddTokenCreation('standard', treasury.account, 1_000n);
-    tokens = await Promise.all(Array.from({ length: 6 }, () => treasury.sendFromOutside(null, creation)));
+    tokens = await Promise.all(Array.from({ length: 7 }, () => treasury.sendFromOutside(null, creation)));
   }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
   beforeEach(() => {
@@ -70,6 +70,18 @@ describe.skipIf(!postgresBinaries())(`token rules on ${CHAIN} (Postgres)`, { tim
     expect((await approve('bob', second.id, 'board')).state).toBe('awaiting_approval');
     expect((await approve('dave', second.id, 'board')).state).toBe('mined');
     expect(await balance(receiver)).toBe(120);
+  });
+
+  test('pays a daily limit once, although its policy is renamed and split', async () => {
+    await treasury.declare([policy('first', { maxPerDay: '900' })]);
+    await pay(800);
+    await treasury.declare([policy('renamed', { maxPerDay: '900' })]);
+    expect((await pay(800, { dryRun: true })).limits).toMatchObject([{ policy: 'renamed', remaining: '100' }]);
+    expect((await pay(101, {}, { gateway: 1 })).rule).toBe('maxPerDay');
+    await pay(100);
+    await treasury.declare([policy('shared', { maxPerDay: '450' }), policy('own', { maxPerUserAndDay: '900' })]);
+    expect((await pay(1)).reason).toBe('policy_refused');
+    expect(await balance(receiver)).toBe(900);
   });
 
   test('refuses the token contract, the zero address and the account on every route', async () => {

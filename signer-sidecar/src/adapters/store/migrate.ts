@@ -50,6 +50,7 @@ import { sql as callOutcomes } from './migrations/0050-call-outcomes.ts';
 import { sql as stops } from './migrations/0051-stops.ts';
 import { sql as heldTransactions } from './migrations/0052-held-transactions.ts';
 import { sql as payeeSpans, step as splitVersions } from './migrations/0053-payee-spans.ts';
+import { sql as carriedTotals } from './migrations/0054-carried-totals.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -116,6 +117,7 @@ const migrations: Migration[] = [
   { version: 51, name: 'stops', sql: stops },
   { version: 52, name: 'held-transactions', sql: heldTransactions },
   { version: 53, name: 'payee-spans', sql: payeeSpans, step: splitVersions },
+  { version: 54, name: 'carried-totals', sql: carriedTotals },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -53,7 +53,8 @@ function nearestFirst(
     if (approval === undefined) return [];
     const votes = approvers.filter(({ roles }) => roles.some((role) => approval.roles.includes(role))).length;
     // The gas cost is unknown here, and may be why this looser policy was passed over. Returning to it would strand the request.
-    const mayRefuseGas = at < stored && engine.limits(policy, caller, intent).some(({ token }) => token === undefined);
+    const mayRefuseGas =
+      at < stored && engine.limits(policy, caller, account, intent).some(({ token }) => token === undefined);
     return { permit, votes, mayRefuseGas, missing: Math.max(approval.count - votes, 0) };
   });
   tiers.sort((a, b) => Number(a.mayRefuseGas) - Number(b.mayRefuseGas) || a.missing - b.missing || b.votes - a.votes);

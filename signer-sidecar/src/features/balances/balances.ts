@@ -123,6 +123,6 @@ function callerLimits(
   const transfer = { account, token, recipient: account.address, amount: 0n, reference: undefined, privacy: undefined };
   const intents = [transferIntent(transfer), ...(token ? [transferIntent({ ...transfer, operation: 'mint' })] : [])];
   return policiesOf(snapshot, caller, account)
-    .flatMap(({ name }) => intents.flatMap((intent) => policies.engine.limits(name, caller, intent)))
+    .flatMap(({ name }) => intents.flatMap((intent) => policies.engine.limits(name, caller, account, intent)))
     .filter((limit) => limit.token === token);
 }

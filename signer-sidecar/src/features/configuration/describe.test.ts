@@ -201,6 +201,12 @@ test.each<[string, object[], string, RegExp]>([
     /Policy again/,
   ],
   [
+    'two copies in place of a policy',
+    [pay(daily, { name: 'one' }), pay(daily, { name: 'two' }), ops()],
+    'new_permission',
+    /Policy two/,
+  ],
+  [
     'a contract that is no token',
     [pay(daily), ops({ receivers: [REGISTRY, OTHER] })],
     'new_permission',
@@ -221,6 +227,7 @@ test.each<[string, object[]]>([
   ['listed recipients', [pay({ ...daily, recipients: [OTHER] }), ops()]],
   ['hours', [pay(daily, { hours: [{ from: '09:00', to: '17:00' }] }), ops()]],
   ['a renamed policy without daily limits', [pay(daily), ops({ name: 'operations' })]],
+  ['a renamed policy with daily limits', [pay(daily, { name: 'renamed' }), ops()]],
   ['a removed policy', [pay(daily)]],
 ])('has no warning for %s', async (_, list) => {
   expect(await warnings(configured([pay(daily), ops()]), configured(list))).toEqual([]);

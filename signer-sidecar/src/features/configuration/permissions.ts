@@ -65,7 +65,8 @@ export interface Gains {
 }
 
 /** Never misses a gain. May report one that several earlier policies allowed between them. */
-export function findGains(before: Version | undefined, after: Version): Gains[] {
+export function findGains(former: Version | undefined, after: Version): Gains[] {
+  const before = former && { ...former, snapshot: withNewNames(former.snapshot, after.snapshot) };
   const all = [...(before?.snapshot.policies ?? []), ...after.snapshot.policies];
   const tokens = [...new Set(all.flatMap((policy) => [...(policy.tokens?.keys() ?? [])]))];
   return [OPEN, ...after.snapshot.policies].flatMap((policy) => {
@@ -76,6 +77,19 @@ export function findGains(before: Version | undefined, after: Version): Gains[] 
       return gains.length === 0 ? [] : [{ policy, ...audience, gains }];
     });
   });
+}
+
+/** Gives each policy that is only renamed its new name, because it keeps its daily totals. */
+function withNewNames(before: PolicySnapshot, after: PolicySnapshot): PolicySnapshot {
+  const has = ({ policies }: PolicySnapshot, { name }: CompiledPolicy) => policies.some((each) => each.name === name);
+  const added = after.policies.filter((policy) => !has(before, policy));
+  const policies = before.policies.map((policy) => {
+    const renamed = has(after, policy)
+      ? undefined
+      : added.find(({ fingerprint }) => fingerprint === policy.fingerprint);
+    return { ...policy, name: renamed?.name ?? policy.name };
+  });
+  return { ...before, policies };
 }
 
 function policiesFor(snapshot: PolicySnapshot, { role, user }: Principal, account: DeclaredAccount): CompiledPolicy[] {

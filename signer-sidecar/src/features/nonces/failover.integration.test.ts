@@ -207,7 +207,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     await promote();
     await only.send('0x02');
     expect((await only.pay('1', 'invoice-1')).reason).toBe('reference_conflict');
-    expect(await replica.sql('SELECT spent FROM policy_spending')).toEqual([{ spent: '7' }]);
+    expect(await replica.sql("SELECT spent FROM policy_spending WHERE user_key = ''")).toEqual([{ spent: '7' }]);
   });
 
   test('restores a freeze that was answered just before the primary died', async () => {

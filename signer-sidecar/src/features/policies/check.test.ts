@@ -209,7 +209,7 @@ test("returns daily limits as budgets for the day in the policy's time zone", ()
   ];
   const result = verdict(policies, send({ value: 3n }), alice, new Date('2026-01-07T11:30:00Z'));
   const user = JSON.stringify(['https://login.alpha.example', 'alice']);
-  const budget = { policy: 'p', day: '2026-01-08', amount: 3n, unit: COIN };
+  const budget = { policy: 'p', day: '2026-01-08', amount: 3n, unit: COIN, scope: expect.objectContaining({ user }) };
   expect(result).toEqual({
     kind: 'allowed',
     permits: [

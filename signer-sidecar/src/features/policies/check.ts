@@ -6,8 +6,9 @@ import type { CompiledPolicy, PolicySnapshot } from '@quorum-operator/common/pol
 import { type LocalTime, localTime, within } from '@quorum-operator/common/policies/local-time.ts';
 import type { Caller } from '../../base/caller.ts';
 import { type ApprovalRule, GROUPS_OMITTED } from '../../base/errors.ts';
+import { identityKey } from '../../base/identity.ts';
 import type { Intent } from '../../base/intent.ts';
-import { type Budget, describeAmount, isBudget, type Limit, limitsOf } from './limits.ts';
+import { type Budget, describeAmount, isBudget, type Limit, limitsOf, type Scope } from './limits.ts';
 import { loosestFirst } from './tiers.ts';
 import { type Denial, missingApproval, onlyTransfers, tokenParties, tokenRecipients } from './token-rules.ts';
 
@@ -45,15 +46,16 @@ export function checkPolicies(
   intent: Intent,
   now: Date,
 ): PolicyVerdict {
-  if (!snapshot.policies.some((policy) => governs(policy, account))) return defaultVerdict(snapshot, account);
-  const candidates = policiesOf(snapshot, caller, account);
+  const scope = scopeOf(snapshot, caller, account, now);
+  if (scope.ofAccount.length === 0) return defaultVerdict(snapshot, account);
+  const candidates = scope.ofUser;
   if (candidates.length === 0) return { kind: 'refused', refusals: [noMatchingPolicy(account, caller)] };
   const rules = intent.kind === 'transaction' && intent.replaces?.feeOnly ? [methods, hours, amounts] : allRules;
   const allowing: { permit: Permit; limits: Limit[] }[] = [];
   const refusals: { refusal: Refusal; passed: number }[] = [];
   for (const policy of candidates) {
     const time = localTime(now, policy.timeZone);
-    const limits = limitsOf(policy, caller.identity, intent, time.day);
+    const limits = limitsOf(policy, intent, scope);
     const facts = { account: account.address, time, limits };
     const passed = rules.findIndex((rule) => rule(policy, intent, facts) !== undefined);
     if (passed === -1) allowing.push({ permit: permitOf(policy, intent, limits), limits });
@@ -78,6 +80,11 @@ export function policiesOf(
   account: { name: string },
 ): CompiledPolicy[] {
   return policies.filter((policy) => governs(policy, account) && appliesTo(policy, caller));
+}
+
+export function scopeOf(snapshot: PolicySnapshot, caller: PolicyCaller, account: { name: string }, now: Date): Scope {
+  const ofAccount = snapshot.policies.filter((policy) => governs(policy, account));
+  return { ofAccount, ofUser: policiesOf(snapshot, caller, account), user: identityKey(caller.identity), now };
 }
 
 /** Whether the policies let the caller sign anything with the account. */

@@ -122,8 +122,9 @@ describe('one gateway', () => {
     await sidecar.signer.stop();
     await store.close();
   });
-  beforeEach(() => {
+  beforeEach(async () => {
     now = new Date('2026-01-07T12:00:00Z');
+    await store.query('DELETE FROM policy_spending');
   });
 
   test('audits a refusal with its policy and rule, and neither signs nor uses a nonce', async () => {
@@ -263,6 +264,17 @@ describe('one gateway', () => {
     expect(sidecar.hsm.signed).toBe(signed + 1);
   });
 
+  test("keeps the day's total of a renamed policy, and one that was stored without a basis", async () => {
+    const stored = "INSERT INTO policy_spending VALUES ($1, 'first', '2026-01-07', '', 300)";
+    await store.query(stored, [sidecar.hsm.account.address]);
+    for (const name of ['first', 'second', 'third']) {
+      use({ name, everyone: true, maxValuePerDay: '900' });
+      await sidecar.send(200n);
+    }
+    use({ name: 'fourth', everyone: true, maxValuePerDay: '900' });
+    expect((await failed(sidecar.send(1n))).data).toMatchObject({ policy: 'fourth', rule: 'maxValuePerDay' });
+  });
+
   test('counts gas against the daily limit and audits the policy that covers it', async () => {
     const gas = { gas: '0x5208', gasPrice: '0x1' };
     use(
@@ -273,7 +285,9 @@ describe('one gateway', () => {
     expect((await entries(store)).at(-1)?.verdict.rules).toEqual(['scope rpc://eth_*', 'policy gas-of-a-day']);
     await sidecar.send(0n, 'alice', gas);
     expect((await failed(sidecar.send(0n, 'alice', gas))).data.rule).toBe('maxValuePerDay');
-    const sums = await store.query("SELECT spent::text FROM policy_spending WHERE policy = 'gas-of-a-day'");
+    const sums = await store.query(
+      "SELECT spent::text FROM policy_spending WHERE policy = 'gas-of-a-day' AND user_key = ''",
+    );
     expect(sums).toEqual([{ spent: '42005' }]);
   });
 
@@ -425,7 +439,7 @@ describe.skipIf(postgresBinaries() === undefined)('two gateways with one Postgre
     expect(outcomes.filter((outcome) => outcome === 'maxValuePerDay')).toHaveLength(70);
     expect(sidecars[0]!.hsm.signed + sidecars[1]!.hsm.signed).toBe(50);
     const [row] = await stores[0]!.query<{ spent: string }>(
-      "SELECT spent::text FROM policy_spending WHERE policy = 'daily'",
+      "SELECT spent::text FROM policy_spending WHERE policy = 'daily' AND user_key = ''",
     );
     expect(row?.spent).toBe('50');
     const nonces = await stores[0]!.query<{ nonce: string }>('SELECT nonce FROM transactions ORDER BY nonce');

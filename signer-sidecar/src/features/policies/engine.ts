@@ -1,10 +1,9 @@
 import type { PolicySnapshot } from '@quorum-operator/common/policies/compile.ts';
 import type { DeclaredAccounts } from '@quorum-operator/common/policies/document.ts';
-import { localTime } from '@quorum-operator/common/policies/local-time.ts';
 import { invalidParams, policiesNotLoaded } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { OwnPayees } from '../payees/merge.ts';
-import { checkPolicies, type PolicyCaller, type PolicyVerdict, policiesOf } from './check.ts';
+import { checkPolicies, type PolicyCaller, type PolicyVerdict, policiesOf, scopeOf } from './check.ts';
 import type { Disclosure } from './disclosure.ts';
 import { type Limit, limitsOf } from './limits.ts';
 import { ruledTransfer } from './token-rules.ts';
@@ -43,9 +42,11 @@ export class PolicyEngine {
   }
 
   /** Returns the limits that the policy named `name` sets for the request. */
-  limits(name: string | undefined, { identity }: PolicyCaller, intent: Intent): Limit[] {
-    const policy = this.snapshot()?.policies.find((each) => each.name === name);
-    return policy === undefined ? [] : limitsOf(policy, identity, intent, localTime(this.#now(), policy.timeZone).day);
+  limits(name: string | undefined, caller: PolicyCaller, account: { name: string }, intent: Intent): Limit[] {
+    const snapshot = this.snapshot();
+    const scope = snapshot && scopeOf(snapshot, caller, account, this.#now());
+    const policy = scope?.ofAccount.find((each) => each.name === name);
+    return policy === undefined ? [] : limitsOf(policy, intent, scope!);
   }
 
   disclosure(caller: PolicyCaller, account: { name: string }, intent: Intent): Disclosure {

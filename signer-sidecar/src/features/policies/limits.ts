@@ -1,8 +1,18 @@
 import { COIN, formatAmount, type Unit, withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { CompiledPolicy } from '@quorum-operator/common/policies/compile.ts';
-import { type Identity, identityKey } from '../../base/identity.ts';
+import { localTime } from '@quorum-operator/common/policies/local-time.ts';
 import type { Intent, TransactionIntent } from '../../base/intent.ts';
 import { ruledSpending } from './token-rules.ts';
+
+/** The circumstances of a request that select its daily totals. */
+export interface Scope {
+  /** The policies that name the account, and those of them that apply to the user. */
+  readonly ofAccount: readonly CompiledPolicy[];
+  readonly ofUser: readonly CompiledPolicy[];
+  /** The user's `identityKey`. */
+  readonly user: string;
+  readonly now: Date;
+}
 
 /** A policy's limit, and the amount that one request counts against it. In wei, or in base units of `token`. */
 export interface Limit {
@@ -19,6 +29,7 @@ export interface Limit {
   day?: string | undefined;
   /** `identityKey` for a per-user limit, or empty for a shared one. */
   user: string;
+  scope: Scope;
 }
 
 export interface Budget extends Limit {
@@ -28,17 +39,12 @@ export interface Budget extends Limit {
 export const isBudget = (limit: Limit): limit is Budget => limit.day !== undefined;
 
 /** The amount in wei excludes gas while its cost is unknown. */
-export function limitsOf(
-  policy: CompiledPolicy,
-  identity: Pick<Identity, 'issuer' | 'subject'>,
-  intent: Intent,
-  day: string,
-): Limit[] {
+export function limitsOf(policy: CompiledPolicy, intent: Intent, scope: Scope): Limit[] {
   if (intent.kind !== 'transaction') return [];
   const limits: Limit[] = [];
   const add = (rule: string, limit: bigint | undefined, amount: bigint, token?: string, operation?: 'mint'): void => {
     if (limit === undefined) return;
-    const user = rule.endsWith('UserAndDay') ? identityKey(identity) : '';
+    const user = rule.endsWith('UserAndDay') ? scope.user : '';
     const isDaily = rule.endsWith('Day');
     const added = token === undefined ? intent.replaces?.addedCost : intent.replaces && 0n;
     limits.push({
@@ -49,8 +55,9 @@ export function limitsOf(
       operation,
       limit,
       amount: isDaily ? (added ?? amount) : withFileTotal(intent, amount, token),
-      day: isDaily ? day : undefined,
+      day: isDaily ? localTime(scope.now, policy.timeZone).day : undefined,
       user,
+      scope,
     });
   };
   for (const rule of ['maxValuePerTransaction', 'maxValuePerDay', 'maxValuePerUserAndDay'] as const) {

@@ -13,10 +13,11 @@ test('keeps the totals of every day that is current in some time zone, and delet
     // The database's clock stands still during a transaction.
     const [{ now }] = (await queries.query('SELECT now()')) as [{ now: Date }];
     const days = [-2, -1, 0, 1].map((days) => new Date(now.getTime() + days * 86_400_000).toISOString().slice(0, 10));
-    const totals = days.map((day) => ({ policy: 'p', day, user: '', amount: 5n }));
+    const totals = days.map((day) => ({ policy: 'p', asset: '', day, user: '', amount: 5n }));
     await addSpending(queries, address, totals);
     await pruneSpending(queries);
-    return readSpending(queries, address, totals);
+    const kept = await readSpending(queries, address, [{ asset: '', user: '' }]);
+    return days.map((day) => kept.find((total) => total.day === day)?.amount ?? 0n);
   });
   expect(spent).toEqual([0n, 5n, 5n, 5n]);
 });

@@ -6,15 +6,17 @@
 import { formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { policyRefused } from '../../base/errors.ts';
+import { assetOf, chargeOf, spentOf } from './carry-over.ts';
 import type { Permit, Refusal } from './check.ts';
 import { type Budget, describeAmount } from './limits.ts';
-import { addSpending, type Charge, readSpending, totalKey } from './spending-rows.ts';
+import { addSpending, type Charge, type Counted, readSpending } from './spending-rows.ts';
 
 /** One account's daily totals within one database transaction. To charge them, hold the account's lock. */
 export class DaySpending {
   readonly #queries: Queries;
   readonly #address: string;
-  readonly #spent = new Map<string, bigint>();
+  /** The stored totals, by asset and user. */
+  readonly #stored = new Map<string, Charge[]>();
   readonly #charges = new Map<string, Charge[]>();
 
   constructor(queries: Queries, address: string) {
@@ -37,11 +39,14 @@ export class DaySpending {
     throw policyRefused(refusals);
   }
 
-  /** Counts transaction `id` against the budgets of the permit that `choose` returned. */
+  /**
+   * Counts transaction `id` against the budgets of the permit that `choose` returned. An asset's totals of the user and
+   * of all users are both kept, because an edit may replace one kind of limit with the other.
+   */
   charge(id: string, { budgets }: Permit): void {
-    const charges = budgets.map(chargeOf);
+    const perAsset = new Map(budgets.map((budget) => [assetOf(budget), budget])).values();
+    const charges = [...perAsset].flatMap((budget) => ['', budget.scope.user].map((user) => chargeOf(budget, user)));
     this.#charges.set(id, charges);
-    for (const charge of charges) this.#spent.set(totalKey(charge), this.#spent.get(totalKey(charge))! + charge.amount);
   }
 
   chargesOf(id: string): readonly Charge[] {
@@ -50,11 +55,21 @@ export class DaySpending {
 
   /** Returns the amount spent of each budget. */
   async read(budgets: readonly Budget[]): Promise<bigint[]> {
-    const totals = budgets.map(chargeOf);
-    const unread = totals.filter((total) => !this.#spent.has(totalKey(total)));
-    const found = unread.length === 0 ? [] : await readSpending(this.#queries, this.#address, unread);
-    for (const [at, spent] of found.entries()) this.#spent.set(totalKey(unread[at]!), spent);
-    return totals.map((total) => this.#spent.get(totalKey(total))!);
+    const counted = budgets.map((budget) => ({ asset: assetOf(budget), user: budget.user }));
+    const unread = [...new Map(counted.map((each) => [keyOf(each), each]))].filter(([key]) => !this.#stored.has(key));
+    if (unread.length > 0) {
+      const found = Map.groupBy(
+        await readSpending(
+          this.#queries,
+          this.#address,
+          unread.map(([, each]) => each),
+        ),
+        keyOf,
+      );
+      for (const [key] of unread) this.#stored.set(key, found.get(key) ?? []);
+    }
+    const added = [...this.#charges.values()].flat();
+    return budgets.map((budget, at) => spentOf(budget, [...this.#stored.get(keyOf(counted[at]!))!, ...added]));
   }
 
   /** Persists the charges of the transactions whose IDs are in `signed`, and discards the rest. */
@@ -65,9 +80,7 @@ export class DaySpending {
   }
 }
 
-function chargeOf({ policy, token, operation, day, user, amount }: Budget): Charge {
-  return { policy: [policy, token, operation].filter(Boolean).join('/'), day, user, amount };
-}
+const keyOf = ({ asset, user }: Counted): string => `${asset} ${user}`;
 
 function refusalOf(budget: Budget, spent: bigint): Refusal {
   const { policy, rule, day, limit, unit } = budget;

@@ -117,7 +117,7 @@ export async function dryRunVerdict(
     const limits = await remainingLimits(
       context,
       unlocked,
-      policies?.engine.limits(decision.policy, caller, intent) ?? [],
+      policies?.engine.limits(decision.policy, caller, account, intent) ?? [],
     );
     return { dryRun: true, ...decision, limits };
   } catch (error) {
