@@ -2,8 +2,9 @@
  * A lineage is the set of keys that one account has had. It is stored, so that it holds for a gateway that has not
  * restarted with a new key, and after an old key is removed from the spec. See docs/adr/0041-a-rotation-is-verified-and-never-widens-access.md.
  */
+
+import { RULES_VERSION } from '../../adapters/store/rules-version.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
-import { RULES_VERSION } from '../policies/rules-version.ts';
 
 const lineageOf = (address: string): string =>
   `(SELECT coalesce(own.lineage, ARRAY[own.address]) FROM accounts own WHERE own.address = ${address})::text[]`;

@@ -3,11 +3,11 @@ import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { type ChangeKind, type ChangeView, RECOVERY_HOURS } from '@quorum-operator/common/contracts/changes.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
+import { RULES_VERSION } from '../../adapters/store/rules-version.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { arranged, type Description, type Group, type Line } from '../../base/change-lines.ts';
 import { type Configuration, NO_CONFIGURATION } from '../configuration/configuration.ts';
 import type { SignerName } from '../configuration/rows.ts';
-import { RULES_VERSION } from '../policies/rules-version.ts';
 import { lockOrganization } from '../users/rows.ts';
 import type { StoredQuorum } from './status.ts';
 

@@ -3,13 +3,13 @@
  * second, so each signature compares their version first. See docs/adr/0089-no-signature-uses-outdated-rules.md.
  */
 import type { PayeeBook } from '@quorum-operator/common/policies/payees.ts';
+import { readRulesVersion } from '../../adapters/store/rules-version.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import { RpcError, rulesChanged, throwDatabaseError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
 import type { PolicyCaller } from './check.ts';
 import type { PolicyEngine } from './engine.ts';
-import { readRulesVersion } from './rules-version.ts';
 
 /** Refusals, with nothing signed, that newer rules may lift. An unknown payee is `invalid_params`. */
 const BY_RULES = new Set([

@@ -1,4 +1,4 @@
-import type { Queries } from '../../adapters/store/store.ts';
+import type { Queries } from './store.ts';
 
 /** SQL: a text that changes whenever administrators confirm policies, accounts, issuers or payees. */
 export const RULES_VERSION = `concat(
