@@ -3,9 +3,10 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
+import { TestEndpoint } from '@quorum-operator/signer-sidecar/test/store/endpoint-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { toBeHex } from 'ethers';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { FeedReader } from './feed.ts';
 import { CHAIN, Treasury } from './treasury.ts';
 
@@ -34,7 +35,7 @@ const tally = (count: number) => ({
 const administer = async (action: string, options = {}) =>
   (await treasury.call('adele', `/v1/accounts/default/${action}`, {}, { gateway: 1, ...options })).body;
 const frozenFor = async (user: 'adele' | 'alice') =>
-  (await treasury.call(user, '/v1/accounts')).body.accounts[0].frozen;
+  (await treasury.call(user, '/v1/accounts')).body.accounts?.[0].frozen;
 const atNode = () => treasury.chain.getTransactionCount(treasury.account, 'pending');
 const mined = () => treasury.chain.getTransactionCount(treasury.account);
 
@@ -69,7 +70,11 @@ describe.skipIf(!postgresBinaries())(`held transactions on ${CHAIN} (Postgres)`,
     const rows = rowsOf(300);
     // Without refunds, the limit would refuse each later run.
     await declare({ maxPerDay: String(301n * AMOUNT) });
-    await treasury.untilHalted();
+    // Saves the ten seconds after which a stalled chain counts as halted.
+    const clock = vi
+      .spyOn(Date, 'now')
+      .mockImplementation(() => Math.round(performance.timeOrigin + performance.now()) + 11_000);
+    onTestFinished(() => clock.mockRestore());
     await payFile(rows);
     const single = { token, receiver: toBeHex(0x70_000, 20), amount: String(AMOUNT), reference: 'single' };
     const { body: first } = await treasury.pay('alice', single, { key: 'single', gateway: 1 });
@@ -111,6 +116,7 @@ describe.skipIf(!postgresBinaries())(`held transactions on ${CHAIN} (Postgres)`,
 
     // The chain goes on, and the gateways restart.
     await treasury.resume();
+    clock.mockRestore();
     await treasury.restartGateways();
     await until(async () => (await frozenFor('adele')).beyondRecall.count === 0);
     await sleep(PASS_MS);
@@ -142,6 +148,36 @@ describe.skipIf(!postgresBinaries())(`held transactions on ${CHAIN} (Postgres)`,
     expect((await payFile(rows)).state).toBe('awaiting_approval');
     await approve(60);
     await expectPaidOnce(rows);
+  });
+
+  nightly('sends no row whose freeze and cancellation a failover has lost (QUORUM_NIGHTLY=1)', async () => {
+    const rows = rowsOf(100);
+    const primary = treasury.postgres;
+    const endpoint = await TestEndpoint.start(primary.config.port);
+    onTestFinished(() => endpoint.stop());
+    await treasury.switchDatabase({ ...primary.config, port: endpoint.port });
+    for (const index of [0, 1]) await until(async () => (await treasury.status(index)).ready);
+    await declare({});
+    await treasury.untilHalted();
+    await payFile(rows);
+    const standby = await primary.replica();
+    onTestFinished(() => standby.stop());
+    await standby.sql('SELECT pg_promote()');
+    await administer('freeze');
+    expect((await administer('cancel-held')).cancelled).toEqual(tally(36));
+
+    endpoint.target = standby.config.port;
+    await primary.kill();
+    await treasury.resume();
+    await until(async () => (await frozenFor('adele'))?.beyondRecall.count === 0);
+    expect((await frozenFor('adele')).held).toEqual(tally(0));
+    await until(async () => (await administer('unfreeze')).name !== undefined);
+    await until(async () => (await mined()) === rows.length);
+    const paid = () =>
+      treasury.chain.getLogs({ address: token, topics: [null, toBeHex(treasury.account, 32)], fromBlock: 0 });
+    expect(await paid()).toHaveLength(WINDOW);
+    await until(async () => (await payFile(rows, 60)).state === 'paid');
+    expect(await paid()).toHaveLength(rows.length);
   });
 
   nightly.each([

@@ -1,11 +1,14 @@
 import { randomUUID } from 'node:crypto';
+import { tallyText } from '@quorum-operator/common/formats/tally.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { tallyOf, unminedGroups } from '../freezes/tally.ts';
 import { listTransactions } from '../payments/history-rows.ts';
 import { markFollowed, markSent } from '../repair/rows.ts';
-import { endTransaction, insertTransactions, markAccepted, openTransactions } from './rows.ts';
+import { endTransaction, insertTransactions, markAccepted, type NewTransaction, openTransactions } from './rows.ts';
+import { insertSignedTransfer } from './signed-transfer-rows.ts';
 
 const address = `0x${'a1'.repeat(20)}`;
 const ids = Array.from({ length: 8 }, () => randomUUID());
@@ -93,4 +96,34 @@ test('reads a transaction as sent whether its request or the repair loop marked 
   const list = (state: 'signed' | 'sent') => listTransactions(store, undefined, { account, state, limit: 10 });
   expect(await list('sent')).toMatchObject([resent, accepted].map((id) => ({ id, state: 'sent' })));
   expect(await list('signed')).toMatchObject([{ id: unsent, state: 'signed' }]);
+});
+
+test("adds up users' unmined transactions per asset, without the recorded terms of private ones", async () => {
+  const account = `0x${'a4'.repeat(20)}`;
+  await insertSigned(account, 0);
+  await store.query('UPDATE nonces SET next = 8, held_from = 1 WHERE address = $1', [account]);
+  const [token, secret] = ['0xe1', '0xe2'];
+  const unit = { decimals: 2, symbol: 'EURT' };
+  const row = (fields: Partial<NewTransaction>, nonce: number): NewTransaction => ({
+    ...{ id: randomUUID(), address: account, nonce, purpose: 'request', requestHash: '', raw: '', hash: `0x${nonce}` },
+    ...{ issuer: 'idp', subject: 'alice', node: '', ...fields },
+  });
+  const rows: Partial<NewTransaction>[] = [
+    { payment: { token, amount: '100' }, unit },
+    { payment: { token, amount: '250' }, unit },
+    { payment: { token, amount: '300' }, unit },
+    { payment: { token, amount: '900', operation: 'mint' }, unit },
+    { payment: { amount: '7' } },
+    { payment: { token: secret, amount: '666' }, privateSend: { manager: 't', args: { privateFor: ['k'] } } },
+    {},
+    { purpose: 'filler' },
+  ];
+  await insertTransactions(store, rows.map(row));
+  await insertSignedTransfer(store, row({ payment: { token, amount: '11' }, unit }, 9));
+  const { held, sent } = Object.groupBy(await unminedGroups(store, account), ({ isHeld }) =>
+    isHeld ? 'held' : 'sent',
+  );
+  expect(tallyText(tallyOf(sent!))).toBe('2 transactions (1.11 EURT)');
+  expect(tallyText(tallyOf(held!))).toBe('6 transactions (minting 9.00 EURT; 5.50 EURT; 7 wei; 1 private; 1 other)');
+  expect(JSON.stringify(held)).not.toMatch(/666|0xe2/);
 });

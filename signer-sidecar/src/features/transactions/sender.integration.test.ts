@@ -7,6 +7,8 @@ import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { KnownNode } from '../../adapters/geth/forward/nodes.ts';
 import { inBatches, sendPrivate, sendRaw } from '../../adapters/geth/send-raw.ts';
 import { Upstream } from '../../adapters/geth/upstream.ts';
+import { Freezes } from '../freezes/freezes.ts';
+import { Sender } from './sender.ts';
 
 const GOQUORUM_LIMIT = 5 * 1024 * 1024;
 /** A transaction of the pool's maximum size, 128 KiB. */
@@ -123,4 +125,19 @@ test('does not retry a private transaction that Tessera refuses', async () => {
   };
   expect(await sendPrivate({ send }, '0x', {} as never, 1)).toMatchObject({ kind: 'refused' });
   expect(attempts).toBe(1);
+});
+
+test("sends only the signer's own transaction if the account was frozen since their release", async () => {
+  const freeze = { address: '0xa1', issuer: 'idp', subject: 'adele', reason: null, created_at: new Date(0) };
+  const store = { query: async () => [freeze] } as never;
+  const privates = { send: async (raw: string) => ({ result: taken.push(raw) }) };
+  const sender = new Sender({ chain, privates, store, freezes: new Freezes(store) } as never);
+  const send = (nonce: number, isOwn: boolean, privateSend?: object) => {
+    const transaction = { id: '', nonce, raw: `0x0${nonce}`, releasedAt: performance.now() - 1_000, privateSend };
+    return sender.send(freeze.address, transaction as never, isOwn);
+  };
+  const outcomes = await Promise.all([send(1, false), send(2, true), send(3, false, {})]);
+  await sender.drain();
+  expect(outcomes.map(({ kind }) => kind)).toEqual(['held', 'accepted', 'held']);
+  expect(taken).toEqual(['0x02']);
 });
