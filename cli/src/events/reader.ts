@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EventPage, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { writeOutput } from '../base/output.ts';
 import { printable } from '../base/printable.ts';
@@ -88,7 +89,7 @@ function eventLine({ timestamp, type, data }: SignerEvent): string {
     data.private && 'private',
     amount && withToken(`${direction === 'debit' ? '-' : ''}${amount}`, token),
     counterparty &&
-      `${direction === 'credit' ? 'from' : 'to'} ${withName(counterparty, data.counterpartyName ?? data.recipientName)}`,
+      `${direction === 'credit' ? 'from' : 'to'} ${withName(counterparty, data.counterpartyName ?? payeeLabel(data))}`,
     type === 'funds.unrecorded_debit' && `in ${data.hash}`,
     data.description?.join(' '),
     ...Object.entries({ by: by && personText(by), reason, reference }).map(

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { actor } from './actor.ts';
 import { callView } from './call.ts';
-import { payeeNameField } from './payee-fields.ts';
+import { recipientFields } from './payee-fields.ts';
 import { fileOutcome, fileTotal, requestedFile } from './payment-file.ts';
 import { statementEntry } from './statement.ts';
 
@@ -32,7 +32,7 @@ const eventData = statementEntry
     token: z.string().optional().meta({ description: 'Absent for the native coin.' }),
     amountText: z.string().optional().meta({ description: '`amount` for people.' }),
     recipient: z.string().optional(),
-    recipientName: payeeNameField,
+    ...recipientFields,
     operation: z.literal('mint').optional(),
     private: z.literal(true).optional().meta({
       description:

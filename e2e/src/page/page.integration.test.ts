@@ -480,9 +480,9 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     expect(await tab.sections()).toEqual(['Approvals', 'History', 'Payees', 'Statement']);
     await tab.sees('19.90 EURT Paid');
     await tab.audit('payments');
-    await tab.submit({ 'Reference, payee or address': addressOf('never paid') });
+    await tab.submit({ 'Reference or payee': addressOf('never paid') });
     await tab.sees('no matching payments');
-    await tab.submit({ 'Reference, payee or address': 'acme SUPP' });
+    await tab.submit({ 'Reference or payee': 'acme SUPP' });
     await tab.sees('19.90 EURT Paid');
     await tab.page.getByLabel('Last day').fill('2020-01-01');
     await tab.press('Search');

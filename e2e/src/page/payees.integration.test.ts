@@ -301,7 +301,7 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
     expect(await Promise.all(received.map((read) => read()))).toEqual(['0', '5', '6'].map((each) => parseEther(each)));
 
     await payer.press('History');
-    await payer.submit({ 'Reference, payee or address': 'supplier 7' });
+    await payer.submit({ 'Reference or payee': 'supplier 7' });
     await payer.sees(`${name} ${addressOf('second')}`, `${name} ${addressOf('third')}`);
     await payer.audit('history-search');
   });

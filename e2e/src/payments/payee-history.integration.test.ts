@@ -1,4 +1,7 @@
 /** A payee keeps its history. The chain shows who was paid. QUORUM_SEEDS repeats the seeded run. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { namedTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/named-token.ts';
@@ -145,6 +148,32 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(listed.warnings).toEqual([{ reason: 'former_address', message: expect.any(String) }]);
       expect(doubtsOf(await approve(approval.id))).toEqual(['former_address', 'former_address']);
       expect(await paidTo(at('Cargo'))).toEqual([]);
+    });
+
+    test('the plugin pays and approves nothing if the payee changes while it waits for the session', async () => {
+      await set('Delta 0', at('Delta'));
+      const request = (await pay('Delta 0', 'delta/1', { amount: LARGE })).body.id;
+      const [file, pipe] = [treasury.pki.file('delta.csv'), treasury.pki.file('session.pipe')];
+      writeFileSync(file, `recipient,amount,reference\n${at('Delta')},5,delta/2`);
+      execFileSync('mkfifo', [pipe]);
+      const commands: [User, ...string[]][] = [
+        ['carol', 'approvals', 'approve', request, '--yes'],
+        ['alice', 'pay', '5', at('Delta'), '--token', token, '--units', 'token', '--fail-on-warning'],
+        ['alice', 'pay', '--file', file, '--token', token, '--yes'],
+      ];
+      for (const [n, [user, ...command]] of commands.entries()) {
+        const login = await treasury.login(user);
+        const running = quorum(...command, ...login.slice(0, -1), pipe);
+        await using session = await open(pipe, 'w');
+        await edit({ remove: [`Delta ${n}`], payees: [{ name: `Delta ${n + 1}`, address: at('Delta') }] });
+        await session.writeFile(readFileSync(login.at(-1)!));
+        await session.close();
+        expect(await running).toMatchObject({
+          code: 1,
+          stderr: expect.stringContaining(`now belongs to the payee "Delta ${n + 1}"`),
+        });
+      }
+      expect(await paidTo(at('Delta'))).toEqual([]);
     });
 
     test('calls no own account an unknown payee', async () => {

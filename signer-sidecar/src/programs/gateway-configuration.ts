@@ -69,17 +69,21 @@ export class GatewayConfiguration {
     }));
     watch.report({ part: 'accounts', value: keys, at: configuredAt });
     const file = this.#file;
+    const recordVersion = (): void => void policies?.history.record().catch(() => undefined);
     file.onLoad = () => {
       const value = file.snapshot()?.document;
       if (value !== undefined) watch.report({ part: 'policies', value, at: file.arrivedAt });
-      policies?.history.record().catch(() => undefined);
+      recordVersion();
     };
     file.onLoad();
     issuers.supervise({
       report: (value, at) => watch.report({ part: 'issuers', value, at, node: this.#node }),
       acceptedIssuers: (declared) => enforcement.acceptedIssuers(this.#node, declared),
     });
-    enforcement.onChange = () => issuers.review();
+    enforcement.onChange = () => {
+      issuers.review();
+      recordVersion();
+    };
     watch.start(() => {
       const expected = this.#expectation.lastValid();
       return expected?.nodes && { part: 'nodes', value: expected.nodes, at: expected.modifiedAt };

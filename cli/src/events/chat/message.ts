@@ -1,6 +1,7 @@
 /** Decides which events get a chat message, and what it says in every service. */
 import type { EventType, SignerEvent } from '@quorum-operator/common/contracts/events.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
+import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import { amountOf } from '../../payments/amounts.ts';
 import { fundsText } from '../../payments/call-text.ts';
@@ -113,7 +114,7 @@ function detailsOf({ type, data }: SignerEvent): Fact[] {
     [isRequest ? 'Requester' : 'User', user && personText(user)],
     ...(data.totals ? fileFacts(data) : amountFacts(data, type.startsWith('call.'))),
     ...fundsFacts(data),
-    ['Payee', withName(data.recipient, data.recipientName)],
+    ['Payee', withName(data.recipient, payeeLabel(data))],
     [direction === 'credit' ? 'From' : 'To', withName(data.counterparty, data.counterpartyName)],
     ['Action', data.callSummary],
     ['Contract', withName(data.contract, data.contractName)],

@@ -99,7 +99,7 @@ export function Payments(): VNode {
             ]}
           />
         )}
-        <Input label="Reference, payee or address" name="search" type="search" />
+        <Input label="Reference or payee" name="search" type="search" />
         <Input label="First day" name="first" type="date" />
         <Input label="Last day" name="last" type="date" />
       </Form>

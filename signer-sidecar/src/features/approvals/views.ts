@@ -166,10 +166,11 @@ async function reviewed(
   const objections = await objectionsTo(context, approval).catch(throwDatabaseError);
   if (approval.kind === 'call') {
     const { call } = approval;
+    const then = { ...context, moment: shownMoment(approval) };
     const found =
       hasRows && 'data' in call
-        ? await reviewCall(context, requestedCall(context, { ...approval, call }))
-        : await outlineCall(context, approval);
+        ? await reviewCall(then, requestedCall(context, { ...approval, call }))
+        : await outlineCall(then, approval);
     const doubts = 'data' in call ? await pendingDoubts(context, { ...approval, call }) : [];
     return {
       ...view,

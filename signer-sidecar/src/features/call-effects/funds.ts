@@ -5,7 +5,8 @@ import { ZeroAddress } from 'ethers';
 import type { DecodedCall, Step } from '../../adapters/geth/decode-call.ts';
 import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Accounts } from '../accounts/accounts.ts';
-import { type PayeeContext, payeeName } from '../payees/names.ts';
+import type { PayeeContext } from '../payees/names.ts';
+import { payeeFields } from '../payees/past.ts';
 
 export interface EffectContext extends PayeeContext {
   readonly accounts: Accounts;
@@ -62,8 +63,9 @@ export function argumentText(step: Step, token: Token): string {
 export function nameOf(context: EffectContext, address: string): string | undefined {
   const account = context.accounts.known().find((each) => each.address === address);
   if (account !== undefined) return `own account ${account.name}`;
-  const payee = payeeName(context, address);
-  if (payee !== undefined) return `payee ${JSON.stringify(payee)}`;
+  const { recipientName, formerPayee } = payeeFields(context, address);
+  if (formerPayee !== undefined) return `former address of the payee ${JSON.stringify(formerPayee.name)}`;
+  if (recipientName !== undefined) return `payee ${JSON.stringify(recipientName)}`;
   return address === ZeroAddress ? 'the zero address' : undefined;
 }
 

@@ -4,6 +4,7 @@ import { ZeroAddress, ZeroHash } from 'ethers';
 import type { DecodedCall, Step } from '../../adapters/geth/decode-call.ts';
 import { tokenCall } from '../../adapters/geth/erc20.ts';
 import { knownPayees } from '../payees/names.ts';
+import { payeeFields } from '../payees/past.ts';
 import {
   argumentText,
   type EffectContext,
@@ -79,7 +80,7 @@ function unreadable({ to, codeHash }: CallView, { undecoded, steps }: DecodedCal
 function fundsWarnings(context: EffectContext, call: CallView, steps: readonly Step[], tokenOf: TokenOf): Warning[] {
   const recipients = knownPayees(context) ? movementsOf(steps, tokenOf).flatMap(({ to }) => to ?? []) : [];
   const warnings = recipients
-    .filter((to) => nameOf(context, to) === undefined)
+    .filter((to) => nameOf(context, to) === undefined || payeeFields(context, to).formerPayee !== undefined)
     .map(
       (to): Warning => ({
         reason: 'unknown_payee',

@@ -61,7 +61,8 @@ export class Enforcement implements RulesSource {
       const policies = base?.settings.selfServicePayees
         ? reading && { ...base, ...snapshotWith(base, reading.ownPayees) }
         : base;
-      this.#inForce = { file, reading, policies };
+      const isProvisional = reading === undefined || reading.state.status.kind === 'unaccepted';
+      this.#inForce = { file, reading, policies: policies && { ...policies, isProvisional } };
     }
     return this.#inForce.policies;
   }

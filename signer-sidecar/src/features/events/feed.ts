@@ -7,9 +7,10 @@ import type { Queries } from '../../adapters/store/store.ts';
 import { cursorExpired, cursorLost } from '../../base/errors.ts';
 import type { CallApproval, FileApproval } from '../approvals/approval.ts';
 import { type FileOutcomeContext, fileOutcomeOf, withoutAmounts } from '../approvals/file-outcome.ts';
+import { requestedMoment } from '../approvals/requested.ts';
 import { approvalById } from '../approvals/rows.ts';
 import { readSignings } from '../payees/history-rows.ts';
-import { loadHistory, withPayeeNames } from '../payees/past.ts';
+import { loadHistory, type PayeeFields, payeeFields, withPayeeNames } from '../payees/past.ts';
 import type { Moment } from '../payees/timeline.ts';
 import { outlineCall } from '../payments/call-view.ts';
 import type { ViewContext } from '../payments/context.ts';
@@ -78,19 +79,25 @@ export async function readFeed(context: FeedContext, query: FeedQuery): Promise<
     }
     const digest = hash('sha256', JSON.stringify([type, address, subject, occurrence ?? [micros, event.data]]));
     const timestamp = new Date(micros / 1_000).toISOString();
+    const moment = moments.get(event.data.transactionId ?? subject!) ?? { at: fields.time ?? timestamp };
     events.push({
       id: `evt_${digest.slice(0, 32)}`,
       cursor: cursorOf(head.feed, event),
       type,
       timestamp,
-      data: withPayeeNames(
-        context,
-        fields,
-        moments.get(event.data.transactionId ?? subject!) ?? { at: fields.time ?? timestamp },
-      ),
+      data:
+        fields.recipient === undefined
+          ? withPayeeNames(context, fields, moment)
+          : { ...fields, ...recipientOf(context, type, fields.recipient, moment) },
     });
   }
   return { events, next: cursorOf(head.feed, last), more: last.position < head.newest };
+}
+
+/** A reader that knows no `formerPayee` must not show approvers a former address under its payee's name. */
+function recipientOf(context: FeedContext, type: EventType, recipient: string, moment: Moment): PayeeFields {
+  const payee = payeeFields(context, recipient, moment);
+  return payee.formerPayee && type.startsWith('approval.') ? { ...payee, recipientName: undefined } : payee;
 }
 
 /** Lists the fields that may stay, so that a new field is withheld too. A reason is free text, and can quote the terms. */
@@ -109,7 +116,7 @@ function withoutTerms(data: SignerEvent['data']): SignerEvent['data'] {
 
 async function callFields(context: FeedContext, id: string): Promise<Terms> {
   const approval = (await approvalById(context.store, id)) as CallApproval;
-  const { call, warnings } = await outlineCall(context, approval);
+  const { call, warnings } = await outlineCall({ ...context, moment: requestedMoment(approval) }, approval);
   return { callSummary: call.summary, contractName: call.toName, funds: call.funds, warning: warnings[0]?.message };
 }
 

@@ -1,15 +1,17 @@
 import type { CallView } from '@quorum-operator/common/contracts/call.ts';
 import { Transaction } from 'ethers';
+import { loadHistory } from '../payees/past.ts';
 import { withCreatedAddress } from '../payments/call-response.ts';
 import { callSummary, reviewCall } from '../payments/call-view.ts';
 import type { OutcomeContext, ViewContext } from '../payments/context.ts';
-import type { TransactionView } from '../payments/history-rows.ts';
+import { momentOf, type TransactionView } from '../payments/history-rows.ts';
 
 /** Decodes a public transaction that calls or creates a contract, unless it is a token payment. */
 export async function signedCallOf(
   context: ViewContext & Pick<OutcomeContext, 'store'>,
-  { id, from, nonce, token, private: isPrivate }: TransactionView,
+  view: TransactionView,
 ): Promise<CallView | undefined> {
+  const { id, from, nonce, token, private: isPrivate } = view;
   if (isPrivate || token !== undefined) return undefined;
   const sql = 'SELECT raw FROM transactions WHERE id = $1';
   const [{ raw } = {}] = await context.store.query<{ raw: string | null }>(sql, [id]);
@@ -19,5 +21,6 @@ export async function signedCallOf(
   if (to === null) return withCreatedAddress(await callSummary(context, { call: { data }, amount }), from, nonce);
   if (data === '0x') return undefined;
   const request = { account: { address: from }, call: { to: to.toLowerCase(), data }, amount, privacy: undefined };
-  return (await reviewCall(context, request)).call;
+  await loadHistory(context, [view.policyVersion]);
+  return (await reviewCall({ ...context, moment: momentOf(view) }, request)).call;
 }

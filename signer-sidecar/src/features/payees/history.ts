@@ -17,19 +17,22 @@ import { PayeeTimeline, pastOf, type Tenure } from './timeline.ts';
 const REFRESH_MS = 60_000;
 const MAX_ACCEPTED = 10_000;
 
+/** @param isLost set if the database lacks the version, as after a failover */
+type StoreVersion = (snapshot: PolicySnapshot, isLost: boolean) => Promise<void>;
+
 export class PayeeHistory {
   /** Await `load` first. */
   timeline = new PayeeTimeline();
   readonly #queries: Queries;
   readonly #organization: string;
-  readonly #store: (snapshot: PolicySnapshot) => Promise<void>;
+  readonly #store: StoreVersion;
   /** Emptied with each refresh. */
   readonly #lastPayments = new Map<Tenure, FormerPayment | undefined>();
   /** The addresses that are no longer doubted, each with its payer. */
   readonly #accepted = new BoundedMap<string, true>(MAX_ACCEPTED);
   #refresh: { hash: string; expiresAt: number; done: Promise<void> } | undefined;
 
-  constructor(queries: Queries, organization: string, store: (snapshot: PolicySnapshot) => Promise<void>) {
+  constructor(queries: Queries, organization: string, store: StoreVersion) {
     this.#queries = queries;
     this.#organization = organization;
     this.#store = store;
@@ -46,7 +49,12 @@ export class PayeeHistory {
     const isFresh = previous?.hash === hash && performance.now() < previous.expiresAt;
     if (isFresh && wanted.every((each) => each === undefined || this.timeline.has(each))) return previous.done;
     // A closed database stores nothing, but can be read.
-    const done = Promise.allSettled([previous?.done, this.#store(snapshot)]).then(() => this.#read());
+    const done = Promise.allSettled([previous?.done, this.#store(snapshot, false)]).then(async () => {
+      await this.#read();
+      if (this.timeline.has(hash) || this.#refresh?.hash !== hash) return;
+      await Promise.allSettled([this.#store(snapshot, true)]);
+      await this.#read();
+    });
     const refresh = { hash, expiresAt: performance.now() + REFRESH_MS, done };
     this.#refresh = refresh;
     done.then(

@@ -9,6 +9,7 @@ import { invalidParams, payeeConflict, policiesNotLoaded } from '../../base/erro
 import { address } from '../../base/rest-shared.ts';
 import type { PayeeHistory } from './history.ts';
 import type { OwnPayees } from './merge.ts';
+import type { Moment } from './timeline.ts';
 
 /** The part of the signer's policies that holds the payees. */
 interface PayeeSource {
@@ -18,6 +19,8 @@ interface PayeeSource {
 
 export interface PayeeContext {
   readonly policies?: PayeeSource | undefined;
+  /** Set while a signed or closed call is shown, whose addresses keep the names that they had then. */
+  readonly moment?: Moment | undefined;
 }
 
 /** An address or a payee's name, for `recipientOf`. */

@@ -40,7 +40,11 @@ export interface PayeeFields {
 }
 
 /** @param moment absent for a payment that is still to be decided. Its former payee then gives it no name. */
-export function payeeFields(context: PayeeContext, recipient: string | undefined, moment?: Moment): PayeeFields {
+export function payeeFields(
+  context: PayeeContext,
+  recipient: string | undefined,
+  moment = context.moment,
+): PayeeFields {
   const name = payeeName(context, recipient);
   const { timeline, now } = timelineOf(context);
   const address = recipient?.toLowerCase() ?? '';

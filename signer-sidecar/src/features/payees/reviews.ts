@@ -1,6 +1,7 @@
 /** Binds a payment or an approval to the payees that its review showed. Call `loadHistory` with the review's version first. */
+import { payeeAddress } from '@quorum-operator/common/policies/payees.ts';
 import { reviewOutdated } from '../../base/errors.ts';
-import { type PayeeContext, payeeName } from './names.ts';
+import { type PayeeContext, payeeName, payeesOf } from './names.ts';
 import { currentVersion, timelineOf } from './past.ts';
 
 /** Describes the first of the addresses that has another payee than in the reviewed policy version. */
@@ -17,7 +18,10 @@ export function changeSince(
   for (const address of addresses()) {
     const last = timeline.lastAt(address, reviewed);
     const [then, now] = [last && last.to > reviewed ? last.name : undefined, payeeName(context, address)];
-    if (then !== now) return `${address} belonged to ${textOf(then)}, and now belongs to ${textOf(now)}`;
+    if (then === now) continue;
+    const moved = now === undefined && payeeAddress(payeesOf(context), then!);
+    if (moved) return `the address of "${then}" was ${address}, and is now ${moved}`;
+    return `${address} belonged to ${textOf(then)}, and now belongs to ${textOf(now)}`;
   }
   return undefined;
 }

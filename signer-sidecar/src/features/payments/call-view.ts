@@ -14,7 +14,7 @@ import {
 } from '../../adapters/geth/decode-call.ts';
 import { argumentText, fundsOf, nameOf, readTokens } from '../call-effects/funds.ts';
 import { callWarnings } from '../call-effects/warnings.ts';
-import { payeeName } from '../payees/names.ts';
+import { payeeFields } from '../payees/past.ts';
 import type { ViewContext } from './context.ts';
 import type { Call, CallRequest } from './transfer.ts';
 import type { Warning } from './warnings.ts';
@@ -51,7 +51,7 @@ export async function callSummary(
   const terms = { value: String(amount), dataBytes };
   if (to === undefined) return { summary: 'creation of a contract', ...terms };
   const name = fragmentOf(data, signaturesOf(context))?.name ?? `unknown function ${data.slice(0, 10)}`;
-  const toName = payeeName(context, to) ?? (await context.units.read(to))?.symbol;
+  const toName = payeeFields(context, to).recipientName ?? (await context.units.read(to))?.symbol;
   return { summary: `call of ${name}`, to, toName, ...terms };
 }
 

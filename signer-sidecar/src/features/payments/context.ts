@@ -5,6 +5,7 @@ import type { TokenUnits } from '../../adapters/geth/token-units.ts';
 import type { Store } from '../../adapters/store/store.ts';
 import type { Accounts } from '../accounts/accounts.ts';
 import type { SimulationContext } from '../gas/simulate.ts';
+import type { PayeeContext } from '../payees/names.ts';
 import type { PolicyAuthorizer } from '../policies/authorizer.ts';
 import type { Sender } from '../transactions/sender.ts';
 
@@ -17,7 +18,7 @@ export interface OutcomeContext {
 }
 
 /** For deciding who sees a payment, and how it is shown. */
-export interface ViewContext {
+export interface ViewContext extends PayeeContext {
   readonly accounts: Accounts;
   readonly units: TokenUnits;
   readonly policies: PolicyAuthorizer | undefined;

@@ -17,6 +17,8 @@ export type LoadedPolicies = PolicySnapshot & {
   readonly statementTokens?: readonly string[];
   /** Set with `spec.selfServicePayees`. */
   readonly ownPayees?: OwnPayees;
+  /** Set while the administrator quorum may not have confirmed these policies. Nothing is signed by them. */
+  readonly isProvisional?: boolean;
 };
 
 export class PolicyEngine {

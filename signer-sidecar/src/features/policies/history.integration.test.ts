@@ -37,3 +37,22 @@ test('stores the policies on the next attempt after a database outage', async ()
   await gateway.record();
   expect(await store.query("SELECT hash FROM policies WHERE organization = 'bravo'")).toHaveLength(1);
 });
+
+test('stores no version that the quorum may not have confirmed', async () => {
+  const snapshot = { ...named('unconfirmed'), isProvisional: true };
+  const gateway = new PolicyHistory(store, 'charlie', { snapshot: () => snapshot });
+  await gateway.record();
+  await gateway.payees.load(snapshot);
+  expect(await store.query("SELECT hash FROM policies WHERE organization = 'charlie'")).toEqual([]);
+});
+
+test('stores the current version again after the database has lost it', async () => {
+  const snapshot = named('lost');
+  const gateway = new PolicyHistory(store, 'delta', { snapshot: () => snapshot });
+  await gateway.record();
+  await store.query("DELETE FROM policy_versions WHERE organization = 'delta'");
+  await gateway.payees.load(snapshot, ['another version']);
+  expect(await store.query("SELECT hash FROM policies WHERE organization = 'delta'")).toEqual([
+    { hash: snapshot.hash },
+  ]);
+});

@@ -4,11 +4,14 @@ import { appendVersion, type Head, NO_HEAD } from '../../adapters/store/migratio
 import type { Queries } from '../../adapters/store/store.ts';
 import { Repeater } from '../../base/repeater.ts';
 import { PayeeHistory } from '../payees/history.ts';
+import type { LoadedPolicies } from './engine.ts';
 
 const POLL_MS = 5_000;
 
+type Version = PolicySnapshot & Pick<LoadedPolicies, 'isProvisional'>;
+
 interface Source {
-  snapshot(): PolicySnapshot | undefined;
+  snapshot(): Version | undefined;
 }
 
 /** Stores every policy version that was in effect, so that the version named in an audit entry can be looked up. */
@@ -23,7 +26,10 @@ export class PolicyHistory {
   readonly #repeater = new Repeater();
 
   constructor(queries: Queries, organization: string, source: Source) {
-    this.payees = new PayeeHistory(queries, organization, (snapshot) => this.store(snapshot));
+    this.payees = new PayeeHistory(queries, organization, async (snapshot: Version, isLost) => {
+      if (isLost) this.#storedHash = undefined;
+      if (!snapshot.isProvisional) await this.store(snapshot);
+    });
     this.#queries = queries;
     this.#organization = organization;
     this.#source = source;
@@ -45,7 +51,8 @@ export class PolicyHistory {
    */
   async record(): Promise<void> {
     const current = this.#source.snapshot();
-    if (current !== undefined) this.#unstored.set(current.hash, current);
+    // The payees of an edit that was never confirmed must not enter their history.
+    if (current !== undefined && !current.isProvisional) this.#unstored.set(current.hash, current);
     for (const snapshot of [...this.#unstored.values()]) {
       const isNew = snapshot.hash !== this.#storedHash;
       await this.store(snapshot);
