@@ -15,7 +15,7 @@ export async function isLagging(node: ChainClient, since: number): Promise<boole
     'result' in each ? each.result : undefined,
   ) as [unknown?, RpcPeer[]?, boolean?, string[]?];
   if (syncing) return true;
-  if (peers === undefined) return false;
+  if (!peers) return false;
   if (peers.length === 0) return validators !== undefined && !(isValidator && validators.length === 1);
   return peers.some(({ protocols }) => (protocols?.eth?.difficulty ?? 0) > Number(head.totalDifficulty));
 }

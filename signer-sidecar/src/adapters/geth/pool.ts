@@ -32,7 +32,7 @@ export async function getPool(chain: ChainClient): Promise<PoolContent> {
 /** Returns the account's nonces that wait behind a gap, or none if the node does not show its pool. */
 export async function queuedNonces(chain: ChainClient, address: string): Promise<number[]> {
   const [pool] = await batchOf<Record<'queued', Summaries>>(chain, 'txpool_inspect', [[]]);
-  if (pool === undefined || pool instanceof Error) return [];
+  if (!pool || pool instanceof Error) return [];
   return (bySender(pool.queued).get(address) ?? []).map(({ nonce }) => nonce);
 }
 

@@ -17,10 +17,10 @@ import { type Account, AccountBoundElsewhereError, Accounts, bindAccounts } from
 import { signUnsigned, unsignedTransaction } from '../accounts/sign.ts';
 import { auditEntry, transactionPurpose } from '../audit/entry.ts';
 import { AuditLog } from '../audit/log.ts';
+import { NonceComparison } from '../database/nonce-comparison.ts';
 import { Freezes } from '../freezes/freezes.ts';
 import { LedgerStore, OtherChainError } from '../ledger/store.ts';
 import { Allocation } from './allocation.ts';
-import { NonceComparison } from './comparison.ts';
 import type { NonceRequest } from './nonce-batch.ts';
 import { NonceAllocator } from './nonces.ts';
 

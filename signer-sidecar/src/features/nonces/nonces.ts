@@ -18,7 +18,6 @@ import type { NeedsApproval } from '../policies/authorizer.ts';
 import { insertTransactions, type NewTransaction, type StoredTransaction } from '../transactions/rows.ts';
 import type { SendWindows } from '../transactions/send-window.ts';
 import { claimKeys, releaseKeys } from './claim-keys.ts';
-import type { NonceComparison, NonceState } from './comparison.ts';
 import type { FailoverRecovery } from './failover.ts';
 import { lockNonceOnServer, readNonceRow } from './failover-rows.ts';
 import { advanceNonce } from './held-rows.ts';
@@ -33,6 +32,7 @@ import {
   repeated,
   signInOrder,
 } from './nonce-batch.ts';
+import type { NonceCheck, NonceState } from './nonce-check.ts';
 import { readNextNonce } from './rows.ts';
 
 const MAX_BATCH = 64;
@@ -61,7 +61,7 @@ export class NonceAllocator {
   readonly #chain: ChainClient;
   readonly #audit: AuditLog;
   readonly #log: Logger;
-  readonly #comparison: NonceComparison;
+  readonly #comparison: NonceCheck;
   readonly #recovery: FailoverRecovery | undefined;
   readonly #windows: SendWindows | undefined;
   readonly #hangLimit = new HangLimit();
@@ -76,7 +76,7 @@ export class NonceAllocator {
     chain: ChainClient,
     audit: AuditLog,
     log: Logger,
-    comparison: NonceComparison,
+    comparison: NonceCheck,
     recovery?: FailoverRecovery,
     windows?: SendWindows,
   ) {

@@ -30,15 +30,18 @@ let signer: Signer;
 
 beforeAll(async () => {
   store = new EmbeddedStore('memory://', log);
-  signer = await readySigner(hsm.account, {
-    hsm,
-    store,
-    chain,
-    policies: new PolicyEngine(() => ({ ...snapshot, accounts: { active: ['default'], retired: [] } })),
-    onForeign: (_, count) => {
-      foreign += count;
+  signer = await readySigner(
+    { ...hsm.account, imported: true },
+    {
+      hsm,
+      store,
+      chain,
+      policies: new PolicyEngine(() => ({ ...snapshot, accounts: { active: ['default'], retired: [] } })),
+      onForeign: (_, count) => {
+        foreign += count;
+      },
     },
-  });
+  );
 });
 afterAll(async () => {
   await signer.stop();
@@ -51,7 +54,7 @@ const call = (method: LocalMethod, more: object = {}) => {
   return signer.handle(method, [transaction], { identity, rules: [] });
 };
 
-test('does not count earlier nonces as foreign when the first request is eth_signTransaction', async () => {
+test("does not count an imported key's earlier nonces as foreign when the first request is eth_signTransaction", async () => {
   await call('eth_signTransaction', { nonce: '0x99' });
   await call('eth_sendTransaction');
   expect(foreign).toBe(0);

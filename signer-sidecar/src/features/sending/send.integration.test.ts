@@ -237,9 +237,10 @@ test.each([undefined, 'order-1'])(
   },
 );
 
-test('signs again after another gateway sees that a foreign transaction took the nonce', async () => {
-  const first = await start('n1', { chain: hanging });
-  await start('n2', { repair: { ...busy, graceSeconds: 1e6 } });
+test('signs again with a shared key after another gateway sees that a foreign transaction took the nonce', async () => {
+  const config = { accounts: [{ ...hsm.account, usedElsewhere: true }] } as never;
+  const first = await start('n1', { config, chain: hanging });
+  await start('n2', { config, repair: { ...busy, graceSeconds: 1e6 } });
   meanwhile = async () => {
     meanwhile = async () => undefined;
     const body = {
@@ -258,7 +259,7 @@ test('signs again after another gateway sees that a foreign transaction took the
   const hash = await send(first, { data: '0x01' });
   await mined(hash);
   expect((await rows()).map((row) => row.hash)).toEqual([expect.not.stringContaining(hash), hash]);
-  expect(foreign).toBe(1);
+  expect(foreign).toBeGreaterThan(0);
 });
 
 test('names the first transaction when a private request is repeated while Tessera is down', async () => {

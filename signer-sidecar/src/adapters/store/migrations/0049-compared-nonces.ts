@@ -1,4 +1,4 @@
-/** The records with which an account's nonces are compared with the chain. See features/nonces/comparison.ts. */
+/** The records with which an account's nonces are compared with the chain. See features/database/nonce-comparison.ts. */
 export const sql: string = `
 -- compared: every lower nonce is explained by the records, or reported in missing_nonces. Null until the first comparison.
 ALTER TABLE nonces ADD COLUMN compared bigint;

@@ -4,18 +4,19 @@
  * See docs/adr/0088-an-unexplained-nonce-freezes-the-account.md.
  */
 import type { Logger } from 'pino';
-import { type ChainClient, getNonces, oneNode } from '../../adapters/geth/chain.ts';
+import { type ChainClient, getNonce, oneNode } from '../../adapters/geth/chain.ts';
 import { isLagging } from '../../adapters/geth/lagging.ts';
 import { queuedNonces } from '../../adapters/geth/pool.ts';
 import { databaseUnavailable, nodeLagging } from '../../base/errors.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
-import { findMissing, freezeBehind } from '../database/behind.ts';
-import { firstUncompared, type MissingNonces } from '../database/missing-rows.ts';
 import type { Freezes } from '../freezes/freezes.ts';
 import { readFreezes } from '../freezes/rows.ts';
-import { lockNonceOnServer, type NonceRow } from './failover-rows.ts';
-import { setCompared } from './rows.ts';
+import { lockNonceOnServer } from '../nonces/failover-rows.ts';
+import type { NonceCheck, NonceState } from '../nonces/nonce-check.ts';
+import { setCompared } from '../nonces/rows.ts';
+import { findMissing, freezeBehind } from './behind.ts';
+import { firstUncompared, type MissingNonces } from './missing-rows.ts';
 
 export interface NonceComparisonParts extends AuditedStore {
   readonly chain: ChainClient;
@@ -26,13 +27,7 @@ export interface NonceComparisonParts extends AuditedStore {
   readonly onForeign?: ((address: string, count: number) => void) | undefined;
 }
 
-/** An account's row in `nonces`, on a database server that every gateway has checked. */
-export interface NonceState extends NonceRow {
-  /** The lowest nonce that is unused on the chain and in the node's pool. */
-  readonly floor: number;
-}
-
-export class NonceComparison {
+export class NonceComparison implements NonceCheck {
   readonly #parts: NonceComparisonParts;
   /** By address, the database server whose open transactions were compared too. */
   readonly #servers = new Map<string, string>();
@@ -43,7 +38,6 @@ export class NonceComparison {
     this.#parts = parts;
   }
 
-  /** Returns the addresses of the account's other keys, whose payments this key could repeat. */
   otherKeys(address: string): string[] {
     const { accounts } = this.#parts;
     const configured = new Set(accounts.all().map((key) => key.address));
@@ -52,17 +46,11 @@ export class NonceComparison {
       .flatMap((key) => (key.address !== address && configured.has(key.address) ? key.address : []));
   }
 
-  /** @param through the nonce up to which the caller has just compared */
   isDue(address: string, { next, floor, compared, server }: NonceState, through = -1): boolean {
     return this.#servers.get(address) !== server || Math.max(next, floor) > Math.max(compared ?? -1, through);
   }
 
-  /**
-   * Reads the chain without the account's lock, and then records the result under it.
-   * @param from a nonce below `compared` that another transaction may have taken
-   * @returns the node's lowest unused nonce. Each lower one is now explained or reported.
-   * @throws RpcError
-   */
+  /** Reads the chain without the account's lock, and then records the result under it. */
   async compare(address: string, state: NonceState, from?: number): Promise<number> {
     const { store, chain, accounts } = this.#parts;
     const account = accounts.all().find((key) => key.address === address)!;
@@ -72,7 +60,8 @@ export class NonceComparison {
     if (this.#seen?.server !== server) this.#seen = { server, since: Date.now() / 1000 };
     if (isFirst && (await isLagging(node, this.#seen.since))) throw nodeLagging();
     const find = async () => {
-      const { latest, pending: next } = (await getNonces(node, [address])).get(address)!;
+      const [latest, pending] = await Promise.all([getNonce(node, address), getNonce(node, address, 'pending')]);
+      const next = Math.max(latest, pending);
       const queued = isFirst ? await queuedNonces(node, address) : [];
       // The history of an imported key ends where the signer first sees the key.
       const start = account.imported ? next : 0;

@@ -11,8 +11,8 @@ import type { Identity } from '../../base/identity.ts';
 import { Scopes } from '../../base/scopes.ts';
 import type { Signer } from '../../server/signer/signer.ts';
 import { signTransaction } from '../accounts/sign.ts';
-import { listMissing } from '../database/missing.ts';
 import { readFreezes } from '../freezes/rows.ts';
+import { listMissing } from './missing.ts';
 
 const log = pino({ level: 'silent' });
 const receiver = `0x${'22'.repeat(20)}`;
