@@ -306,6 +306,8 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
     await follow(runbook('DatabaseMissing', 'abandon-database', { id }));
     await expect.poll(() => field(signer, '.status.database.state'), POLL).toBe('Serving');
     expect(await field(signer, '.status.database.id')).not.toBe(id);
+    await expect.poll(() => field(signer, '.status.accounts[0].frozenSince'), POLL).toMatch(/^\d{4}-/);
+    await administer('unfreeze default');
     expect(
       await sendTransactions(cluster, images, issuer, [{ user: 'newcomer', node: MEMBER, count: 1 }]),
     ).toMatchObject([{ from }]);
