@@ -265,7 +265,7 @@ describe.skipIf(!runs)('a Postgres with a replica (QUORUM_NIGHTLY=1)', { timeout
     await waited(seconds - 30);
     expect(await only.ask('0x02')).toBe('database_unavailable');
     await waited(seconds);
-    await only.send('0x02');
+    await expect.poll(() => only.ask('0x02'), { timeout: 30_000 }).toMatch(lost ? /^account_frozen$/ : /^0x/);
     expect(await replica.sql('SELECT name FROM gateways')).toEqual([{ name: 'one' }]);
   });
 
