@@ -164,7 +164,7 @@ test('explains what eth_signTransaction signed, but not another transaction with
   await sign(2);
   await mined(await sendWithCopy(2));
   await restart();
-  await expect(pay('3')).rejects.toMatchObject(FROZEN);
+  await expect(sign(3)).rejects.toMatchObject(FROZEN);
   expect(await missing()).toBe(1);
 });
 

@@ -101,7 +101,8 @@ export class NonceComparison implements NonceCheck {
       }
       // Another gateway may have reported the same nonces meanwhile.
       if (missing.first < (await firstUncompared(queries, address, { start: 0, from: missing.first }))) return false;
-      await setCompared(queries, address, Math.min(compared, missing.first));
+      // Below every nonce, so that the account is due even at a gateway whose node lacks these transactions.
+      await setCompared(queries, address, -1);
       await freezeBehind(queries, record, audit.node, { ...missing, keyId });
       return true;
     });

@@ -121,10 +121,16 @@ export class NonceAllocator {
 
   /** Freezes the account if the chain has a nonce that the records do not explain. Takes no lock unless it may have. */
   async compareIfDue(address: string): Promise<void> {
-    const floor = await this.#floor(address, this.#queue(address));
+    // Not through the cache, which would give an idle account's next request an outdated floor.
+    const floor = await chainNonce(this.#chain, address);
     const row = await readNonceRow(this.#store, address);
     if (row === undefined || this.#comparison.isDue(address, { ...row, floor }))
-      await this.locked(address, async () => ({}));
+      await this.locked(address, async () => ({}), floor);
+  }
+
+  /** Like `compareIfDue`, at most once a second. */
+  compareRecently(address: string): Promise<void> {
+    return this.#queue(address).compared();
   }
 
   /** Freezes the account if an unexplained transaction took `nonce`. Call it before the nonce's own transaction is closed. */
@@ -169,7 +175,7 @@ export class NonceAllocator {
     let decided: Decided | undefined;
     let decisions: Map<QueuedRequest, Decision>;
     try {
-      for (const key of this.#comparison.otherKeys(address)) await this.#queue(key).compared();
+      for (const key of this.#comparison.otherKeys(address)) await this.compareRecently(key);
       const { rows, server, ...rest } = await this.locked(address, async (queries, lock) => {
         decided = await this.#decide(queries, address, batch, lock);
         return decided;
@@ -194,11 +200,12 @@ export class NonceAllocator {
   async locked<T extends object>(
     address: string,
     work: (queries: Transaction, lock: NonceState) => Promise<T>,
+    knownFloor?: number,
   ): Promise<T> {
     for (let last: { floor: number; through: number } | undefined; ; ) {
       const workUnlessDue = async (queries: Transaction, lock: NonceState) =>
         this.#comparison.isDue(address, lock, last?.through) ? { due: lock } : { result: await work(queries, lock) };
-      const outcome = await this.#onCheckedServer(address, workUnlessDue, last?.floor);
+      const outcome = await this.#onCheckedServer(address, workUnlessDue, last?.floor ?? knownFloor);
       if (outcome.due === undefined) return outcome.result;
       const floor = await this.#comparison.compare(address, outcome.due);
       last = { floor, through: Math.max(floor, outcome.due.next) };

@@ -36,6 +36,7 @@ export async function signTransactionOnly(context: SendContext, params: unknown,
     const origin = approved(await context.authorization.authorize(caller, account, intent));
     const prepared = approved(await prepareInTurn(context, { request, account, caller, intent }));
     const { body: estimated, withHeadroomAt, forEmptyPayee, privateSend, examination } = prepared;
+    await context.allocator.compareRecently(account.address).catch(throwDatabaseError);
     const unlocked = unlockedAccount(context, account);
     await context.policies?.confirmed.check(unlocked, caller, intent).catch(throwDatabaseError);
     const doubts = await examination.settle(unlocked);
