@@ -1,5 +1,6 @@
 /** The versions of a configuration that an editor proposes in the tests of changes. */
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
+import { id } from 'ethers';
 import type { Treasury } from './treasury.ts';
 
 export const ACME: string = `0x${'ac'.repeat(20)}`;
@@ -19,7 +20,7 @@ export const STARTING_RULES: Rules = { acme: ACME, opsReachesToken: false, suppl
 export const suppliers = (count: number, name = 'Supplier'): Payee[] =>
   Array.from({ length: count }, (_, n) => ({
     name: `${name} ${n}`,
-    address: `0x${Buffer.from(`${name} ${n}`).toString('hex').padStart(40, '0')}`,
+    address: id(`${name} ${n}`).slice(0, 42),
   }));
 
 export function versionOf(token: string, rules: Rules): Parameters<Treasury['declare']> {
