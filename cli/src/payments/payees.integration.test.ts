@@ -99,29 +99,35 @@ test.each([
   for (const payees of [{ [NAME]: OTHER }, {}] as Record<string, string>[]) {
     await declare(payees);
     const repeated = await send();
-    expect(repeated).toMatchObject({ id, receiver: PAYEE, warnings: [{ reason: 'unknown_payee' }] });
-    expect(repeated).not.toHaveProperty('recipientName');
+    expect(repeated).toMatchObject({ id, receiver: PAYEE });
+    // A payment keeps its payee, and a waiting request says whose address it was.
+    expect([repeated.recipientName, repeated.formerPayee?.name, repeated.warnings[0]?.reason]).toEqual(
+      amount === LARGE ? [undefined, NAME, 'former_address'] : [NAME, undefined, undefined],
+    );
     expect((await send('Globex')).reason).toBe('idempotency_conflict');
     expect((await send(NAME, amount - 1)).reason).toBe('idempotency_conflict');
     expect((await dryRun(NAME)).receiver).toBe(payees[NAME]);
   }
   if (amount === LARGE)
-    expect((await approve(id, '--accept', 'payee_changed')).stderr).toContain('not a declared payee');
+    expect((await approve(id, '--accept', 'former_address')).stdout).toContain(`Former address of ${NAME}`);
   expect((await treasury.paid()) - before).toBe(amount);
 });
 
 test('a payment file takes names, and its request keeps their addresses', async () => {
-  const file = treasury.file('invoices.csv', `recipient;amount;reference\n${NAME};0,90;file-1\n${OTHER};0,10;file-2`);
+  const unknown = `0x${'99'.repeat(20)}`;
+  const file = treasury.file('invoices.csv', `recipient;amount;reference\n${NAME};0,90;file-1\n${unknown};0,10;file-2`);
   const before = await treasury.paid();
   const requested = await json('paula', 'pay', '--file', file, '--yes', '--token', treasury.token, ...session('paula'));
   expect(requested).toMatchObject({
-    rows: [{ recipient: PAYEE, recipientName: NAME }, { recipient: OTHER }],
+    rows: [{ recipient: PAYEE, recipientName: NAME }, { recipient: unknown }],
     warnings: [{ line: 3, reason: 'unknown_payee' }],
   });
 
-  await declare({ [NAME]: OTHER });
+  await declare({ [NAME]: unknown });
 
-  expect((await approve(requested.approval.id)).stderr).toContain('--accept payee_changed');
-  expect((await approve(requested.approval.id, '--accept', 'payee_changed')).code).toBe(0);
+  expect((await approve(requested.approval.id)).stderr).toContain('--accept former_address --accept payee_changed');
+  expect((await approve(requested.approval.id, '--accept', 'former_address', '--accept', 'payee_changed')).code).toBe(
+    0,
+  );
   expect(await treasury.paid()).toBe(before + LARGE);
 });

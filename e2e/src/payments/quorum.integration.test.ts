@@ -452,7 +452,7 @@ describe.skipIf(postgresBinaries() === undefined)(
       });
 
       test('cannot free a reference by settling its payment as not paid', async () => {
-        const invoice = { token: silent, receiver: ACME, amount: '7', reference: 'inv-7' };
+        const invoice = { token: silent, receiver: ACME, amount: '7', reference: 'inv-7', accept: ['former_address'] };
         await treasury.pay('alice', { ...invoice, wait: 30 });
         const [{ id }] = (await treasury.call('alice', '/v1/transactions?reference=inv-7')).body.transactions;
         const { body } = await admins.call('adele', `/v1/transactions/${id}/settle`, { paid: false, reason: 'asked' });

@@ -314,7 +314,7 @@ export async function approvalResponse(
     return context.payments.awaitTransfer(transfer, transaction, { ...options, approvalId: id });
   if (state !== 'pending') throw approvalClosed(id, state);
   const view = await approvalView(context, await underCurrentPolicies(context, approval));
-  const warnings = view.warnings?.filter(({ accepted }) => accepted);
+  const warnings = view.warnings?.filter(({ accepted, reason }) => accepted || reason === 'former_address');
   return { id, state: 'awaiting_approval', ...transferFields(transfer), approval: view, warnings };
 }
 
