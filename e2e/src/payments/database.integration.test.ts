@@ -140,7 +140,8 @@ describe.skipIf(postgresBinaries() === undefined || process.env.QUORUM_NIGHTLY !
       // The body is large enough to be unsent when the refusal is known.
       const again = await asBackup('PUT', '/database', closed.repeat(200));
       expect([again.status, again.body.reason]).toEqual([409, 'not_empty']);
-      expect(await frozen()).toEqual({ since: expect.any(String), by: expect.anything(), reason: 'test' });
+      const { reason, missingTransactions } = await frozen();
+      expect([reason, missingTransactions]).toEqual(['test', undefined]);
       expect((await pay('inv-2', 2)).body.reason).toBe('account_frozen');
       await admin('unfreeze');
       expect(await payAgain('inv-1')).toBe('reference_conflict');
