@@ -691,7 +691,8 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
         test('calls are listed as the release listed them', async () => {
           const calls = recordedAnswers().calls.map(({ expiresAt: _, nextStep: __, warnings, ...stored }) => ({
             ...stored,
-            warnings: warnings!.map(({ reason }) => ({ reason })),
+            // The list now adds each call's worst warning.
+            warnings: expect.arrayContaining(warnings!.map(({ reason }) => expect.objectContaining({ reason }))),
           }));
           expect(new Set(calls.map(({ state }) => state))).toEqual(
             new Set(['pending', 'signed', 'rejected', 'withdrawn']),
