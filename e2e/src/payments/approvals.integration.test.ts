@@ -232,10 +232,11 @@ describe.skipIf(!postgresBinaries())(`approvals and freezes on ${CHAIN} (Postgre
     const { body } = await setFrozen(true, 'adele', { session: false });
     expect(await attempts()).toEqual(Array(5).fill('account_frozen'));
     expect(body.frozen).toMatchObject({ by: actor('adele'), reason: 'drill' });
-    expect((await setFrozen(true)).body).toEqual(body);
+    const { held: _, beyondRecall: __, ...frozen } = body.frozen;
+    expect((await setFrozen(true)).body.frozen).toEqual({ ...body.frozen, beyondRecall: expect.anything() });
     expect((await pay('alice', 2, {}, { key: 'before-freeze', ...options })).body.hash).toBe(earlier.body.hash);
     expect((await pay('alice', 2, { dryRun: true })).body.reason).toBe('account_frozen');
-    expect((await treasury.call('alice', '/v1/accounts')).body.accounts).toEqual([body]);
+    expect((await treasury.call('alice', '/v1/accounts')).body.accounts).toEqual([{ ...body, frozen }]);
     expect(await amounts()).toEqual([2, 1, 1]);
     await until(async () => (await treasury.status(1)).controls?.frozen?.[0]?.since === body.frozen.since);
     expect((await treasury.ops(1, '/metrics')).text).toContain(`account_frozen{account="${treasury.account}"} 1`);

@@ -86,8 +86,8 @@ export class SendWindows {
     const account = this.#account(address);
     if (account.window !== undefined && highest < account.window.latest + KEPT_BEHIND_GAP) return highest + 1;
     const window = await withNodeTimeout(account.read(), LOCKED_READ_MS).catch(() => account.window);
-    // Without a node, the send reports the failure.
-    return window?.limit ?? highest + 1;
+    // Without a node, or with an unreadable response, the send reports any failure.
+    return window === undefined || Number.isNaN(window.limit) ? highest + 1 : window.limit;
   }
 
   /** Returns the nonce that validators leave out of their blocks, as last observed. */
