@@ -2,14 +2,16 @@
  * A failover to an asynchronous standby loses every stop of `makeStops`. The gateway that answered them restarts while
  * the database is down, so only the other gateway can restore them. The tests continue one another.
  */
+import { once } from 'node:events';
 import { userHash } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
-import { ISSUER, type Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
+import { ISSUER, type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { TestEndpoint } from '@quorum-operator/signer-sidecar/test/store/endpoint-fixture.ts';
 import { postgresBinaries, type TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { WebSocket } from 'ws';
 import { Administrators, PASSWORD } from './administrators.ts';
 import { CHAIN, erc20, type KeyName, Treasury, type User } from './treasury.ts';
 
@@ -37,6 +39,16 @@ const readBalance = (user: User, gateway: number) => {
 };
 const pay = (reference: string, amount = '500') =>
   treasury.pay('alice', { account: 'default', token, receiver: RECEIVER, amount, reference });
+
+async function subscribeToLogs(user: User): Promise<string> {
+  const options = { ca: treasury.pki.organization.certificatePem, headers: await treasury.headers(user) };
+  const socket = new WebSocket(`wss://localhost:${treasury.port(0)}/`, options);
+  await once(socket, 'open');
+  socket.send(JSON.stringify(rpc('eth_subscribe', ['logs', { address: token }])));
+  const [message] = await once(socket, 'message');
+  socket.terminate();
+  return JSON.parse(String(message)).error?.data.reason ?? 'ok';
+}
 
 async function ok(reply: Promise<Reply>): Promise<Reply['body']> {
   const { status, text, body } = await reply;
@@ -125,6 +137,8 @@ describe.skipIf(postgresBinaries() === undefined)(
           reason: 'database_unavailable',
           retryable: true,
         });
+      const events = treasury.call('carol', '/v1/events', undefined, { scopes: 'signer:payments:read' });
+      expect([await outcome(events), await subscribeToLogs('carol')]).toEqual(Array(2).fill('database_unavailable'));
       expect(await rpcOutcome(treasury.rpc('carol', 'eth_blockNumber', []))).toBe('ok');
       expect([await readBalance('carol', 1), await readBalance('alice', 1)]).toEqual(['user_disabled', 'ok']);
     });
