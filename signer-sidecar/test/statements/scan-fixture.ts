@@ -1,5 +1,7 @@
 /** Scans on anvil, which can lose blocks and impersonate keys, with the embedded database. Each test has a new key. */
+
 import { type Statement, statementJson } from '@quorum-operator/common/contracts/statement.ts';
+import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { getCreateAddress, toQuantity, Wallet, ZeroAddress } from 'ethers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
@@ -11,6 +13,7 @@ import { EmbeddedStore } from '../../src/adapters/store/embedded.ts';
 import { Accounts, bindAccounts } from '../../src/features/accounts/accounts.ts';
 import { readFeed } from '../../src/features/events/feed.ts';
 import { publishEvents } from '../../src/features/events/rows.ts';
+import { PolicyHistory } from '../../src/features/policies/history.ts';
 import { followHoldings, type StatementContext } from '../../src/features/statements/holdings.ts';
 import { readHealth } from '../../src/features/statements/rows.ts';
 import { blockIdOf } from '../../src/features/statements/scan.ts';
@@ -63,9 +66,8 @@ export function setUpScans(): void {
     await newToken();
     const accounts = new Accounts([{ name: 'default', address: own, keyId: '01' }]);
     await bindAccounts(store, accounts, { chainId: 1, genesisSha256: 'a', configHash: 'b' });
-    const policies = {
-      engine: { snapshot: () => ({ policies: [], settings: {}, statementTokens: [token] }) },
-    } as never;
+    const engine = { snapshot: () => ({ ...compilePolicies([]), statementTokens: [token] }) };
+    const policies = { engine, history: new PolicyHistory(store, 'alpha', engine) } as never;
     const state = {
       tesseras: () => [],
       atParty: (_: string, work: (party: ChainClient) => unknown) => work(chain),

@@ -3,6 +3,7 @@ import { compilePolicies } from '@quorum-operator/common/policies/compile.ts';
 import { Interface, id, MaxUint256, ZeroAddress, ZeroHash } from 'ethers';
 import { expect, test } from 'vitest';
 import { callArguments } from '../audit/arguments.ts';
+import { PayeeTimeline } from '../payees/timeline.ts';
 import { callHash, reviewCall } from './call-view.ts';
 
 const addressOf = (byte: string): string => `0x${byte.repeat(20)}`;
@@ -12,8 +13,13 @@ const selectors = ['execute(address,bytes)', 'note(string,address)', 'pay(addres
 const snapshot = compilePolicies([policy.parse({ name: 'p', everyone: true, selectors })], {
   payees: [{ name: 'Acme', address: ACME }],
 });
+const FORMER = addressOf('f0');
+const timeline = new PayeeTimeline();
+const former = { name: 'Acme', address: FORMER };
+timeline.add({ number: 1, hash: 'earlier', time: 1 }, { added: [former], removed: [] });
+timeline.add({ number: 2, hash: snapshot.hash, time: 2 }, { added: snapshot.settings.payees!, removed: [former] });
 const context = {
-  policies: { engine: { snapshot: () => snapshot } },
+  policies: { engine: { snapshot: () => snapshot }, history: { payees: { timeline } } },
   accounts: { known: () => [{ name: 'default', address: OWN }] },
   units: {
     read: async (token: string) => (token === TOKEN ? { symbol: 'EURT', decimals: 2 } : {}),
@@ -167,4 +173,13 @@ test('an audit entry keeps the address after a long text, and says when it lacks
   expect([many.arguments!.length, many.data!.length, many.cut]).toEqual([64, 2 + 2 * 2_048, true]);
   const unknown = encode('drain(address)', ACME);
   expect(recorded(unknown)).toEqual({ arguments: [], data: unknown });
+});
+
+test("names a payee's former address as such, and by its name in a call that was signed before", async () => {
+  const data = new Interface(['function note(string,address)']).encodeFunctionData('note', ['a', FORMER]);
+  const request = { account: { address: OWN }, call: { to: TOKEN, data }, amount: 0n, privacy: undefined };
+  const textAt = async (moment?: object) =>
+    (await reviewCall({ ...(context as object), moment } as never, request)).call.arguments![1]!.text;
+  expect(await textAt()).toBe('former address of the payee "Acme"');
+  expect(await textAt({ policyVersion: 'earlier' })).toBe('payee "Acme"');
 });

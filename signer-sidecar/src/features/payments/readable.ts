@@ -71,7 +71,7 @@ export async function review(
   const unit = transfer.unit ?? (await context.units.read(transfer.token));
   const payee = payeeFields(context, transfer.recipient, moment);
   const isOwn = context.accounts.known().some(({ address }) => address === transfer.recipient);
-  const needsName = !isOwn && (knownPayees(context) ?? payee.formerPayee) !== undefined;
+  const needsName = !isOwn && knownPayees(context) !== undefined;
   return { ...readable(transfer, unit), ...payee, warnings: warningsOf(transfer, unit, needsName ? payee : undefined) };
 }
 
