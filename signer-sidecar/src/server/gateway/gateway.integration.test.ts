@@ -122,6 +122,8 @@ beforeAll(async () => {
       (await send(rpc('eth_sign', [hsm.account.address, '0x00']), { token: await token('a', 'rpc://eth_sign') }))
         .status === 200,
   );
+  // The first comparison with the chain would show up in the recorded calls.
+  await until(async () => (await store.query('SELECT FROM nonces WHERE compared IS NOT NULL')).length > 0);
 });
 afterAll(async () => {
   await gateway.stop();
@@ -158,7 +160,8 @@ describe('authentication and authorization', () => {
     const reply = await send(rpc('eth_blockNumber'), { token: await make() });
     expect(reply.status).toBe(401);
     expect(reply.body.error.code).toBe(-32001);
-    expect(node.calls).toEqual([]);
+    // The first turn of the repair loop may still be reading the account's nonce.
+    expect(node.calls.filter(({ method }) => method !== 'eth_getTransactionCount')).toEqual([]);
   });
 
   test('returns 403 and names the missing scope', async () => {
