@@ -49,7 +49,7 @@ function setHeight(node: PlainNode, height: number): void {
 /** Returns the height for a Consortium that has no status, and finds its imported genesis stored by another. */
 function restoredHeight(genesis: string, annotations: Record<string, string> = {}): number {
   const restored = consortium({ chainId: 1337, genesis: { import: { genesis } } });
-  restored.metadata.annotations = annotations;
+  Object.assign(restored.metadata, { uid: 'restored', annotations });
   const base = observe(restored, { imported: { kind: 'text', text: genesis } });
   const observation = { ...base, organizations: base.organizations.map((one) => ({ ...one, genesis })) };
   return highestBlock(observation, resolveGenesis(observation))?.number ?? 0;
