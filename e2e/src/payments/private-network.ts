@@ -196,7 +196,7 @@ export class PrivateNetwork {
 
   async #untilBlocksArrive(organization: Organization): Promise<void> {
     const head = () => this.#network.blockNumber(this.#node(organization));
-    const from = await head().catch(() => 0);
+    const from = await this.#network.blockNumber(this.#network.nodes[0]!);
     await this.#network.until(`new blocks at ${organization}`, 120, async () => (await head()) > from + 1);
   }
 }

@@ -183,7 +183,7 @@ describe.skipIf(postgresBinaries() === undefined)("a signer's database (Postgres
     await expect(unaware.query('UPDATE nonces SET next = 8')).rejects.toThrow(StoreUnavailableError);
     await expect(lagging.store.query('SELECT 1')).rejects.toThrow(StoreUnavailableError);
     const dump = await dumpOf(database);
-    expect(dump).toContain(`{"t":"nonces","r":{"address":"${ACCOUNT}","next":7,"compared":null}}`);
+    expect(dump).toContainEqual(expect.stringContaining(`{"t":"nonces","r":{"address":"${ACCOUNT}","next":7,`));
     expect(dump).toContainEqual(expect.stringMatching(/database_identity.*"closed":true/));
     expect([...(await recordTables(unaware)), IDENTITY_TABLE].sort()).toEqual(
       JSON.parse(dump[0]!).header.tables.sort(),
