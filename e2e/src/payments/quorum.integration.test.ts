@@ -317,6 +317,10 @@ describe.skipIf(postgresBinaries() === undefined)(
       /** Stops the polling of both gateways, and returns the step that applies the version. */
       async function prepare(...next: Parameters<Treasury['declare']>): Promise<() => Promise<Reply>> {
         treasury.propose(...next);
+        return prepareWaiting();
+      }
+
+      async function prepareWaiting(): Promise<() => Promise<Reply>> {
         const { id } = await admins.waiting('configuration');
         await admins.confirm('adele', id);
         const polling = vi.spyOn(ChangeWatch.prototype, 'refresh').mockResolvedValue();
@@ -386,6 +390,21 @@ describe.skipIf(postgresBinaries() === undefined)(
         };
         expect(await attempts[role]!()).toBe('policy_refused');
         expect(await moved()).toEqual([]);
+      });
+
+      test("refuses, for a retry, a token that was verified by its issuer's former rules", async () => {
+        const declare = (rules: object) =>
+          treasury.declareIssuers(
+            [{ ...withKeys(treasury.issuer)[0], ...rules }],
+            [{ issuer: ISSUER, keySource: { from: 'provider' } }],
+          );
+        declare({ rolePrefix: 'sso:' });
+        await (await prepareWaiting())();
+        expect((await pay(5, 1)).body).toMatchObject({ reason: 'rules_changed', retryable: true });
+        expect(await reasonOf(pay(5, 1))).toBe('policy_refused');
+        vi.mocked(ChangeWatch.prototype.refresh).mockRestore();
+        declare({});
+        await admins.agree((await admins.waiting('configuration')).id);
       });
 
       test("pays a payee's new address", async () => {
