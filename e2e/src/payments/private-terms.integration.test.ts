@@ -304,7 +304,8 @@ describe(`private terms on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeout: 
     const count = async (type: string) => (await readEvents()).filter((event) => event.type === type).length;
     await until(async () => (await count('file.paid')) === 1 && (await count('payment.paid')) === 7);
     // The configuration names payees whether or not they are paid.
-    const configuration = /^(policies|declared_configurations) |configuration\.changed|\\"kind\\":\\"configuration\\"/;
+    const configuration =
+      /^(policy_versions|payee_spans|declared_configurations) |configuration\.changed|\\"kind\\":\\"configuration\\"/;
     const tables = await store.query<{ name: string }>(
       "SELECT tablename AS name FROM pg_tables WHERE schemaname = 'public'",
     );

@@ -80,7 +80,13 @@ export async function erasedResult(
     ? context.payments.awaitCall({ account, privacy, view: erasedCall(approval) }, transaction, waiting)
     : context.payments
         .awaitTransfer({ account, privacy, token, operation, reference, sendReference }, transaction, waiting)
-        .then((paid) => ({ ...paid, amountText: UNRECORDED, warnings: [], erased: true, unit: undefined })));
+        .then(({ signed: _, ...paid }) => ({
+          ...paid,
+          amountText: UNRECORDED,
+          warnings: [],
+          erased: true,
+          unit: undefined,
+        })));
   return { status: body.state === 'mined' ? 200 : 202, body, headers: { location: `/v1/transactions/${body.id}` } };
 }
 

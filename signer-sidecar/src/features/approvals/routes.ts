@@ -192,6 +192,8 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         207: { description: 'A payment file is incomplete.', body: paymentFile },
       },
       async handle(request) {
+        // An approval is stored with the payees in force, before any lock would bring newer ones.
+        await context.policies?.confirmed.load();
         const found = await findApproval(context, idOf(request));
         const { body } = request;
         const caller = { ...request.caller, accept: body.accept, reviewedVersion: body.reviewedVersion };

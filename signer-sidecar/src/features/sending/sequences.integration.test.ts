@@ -74,8 +74,11 @@ async function setUp(gasPrice: bigint) {
   const signer = await start([hsm.account]);
   const send = (fields: object, key?: string, at = signer) =>
     at.handle('eth_sendTransaction', [{ from: hsm.account.address, to, data: '0x01', ...fields }], caller(key));
+  /** Leaves out `signed`, which only a repeated request has, and which no response shows. */
   const pay = (key: string, fields: object = {}, at = signer) =>
-    transfer(at.context, transferBody.parse({ amount: '5', receiver: to, wait: 0, ...fields }), caller(key));
+    transfer(at.context, transferBody.parse({ amount: '5', receiver: to, wait: 0, ...fields }), caller(key)).then(
+      (result) => ({ ...result, signed: undefined }),
+    );
   return { hsm, state, start, send, pay, gasLimits: () => state.sent.map(({ gasLimit }) => gasLimit) };
 }
 
