@@ -583,6 +583,12 @@ describeReleases('a gateway on the Postgres database and tokens of release $name
 
           beforeAll(async () => {
             await chain.rpc('anvil_mine', [toQuantity(release.filteredBlock!)]);
+            // The copy lacks the other tests' transactions. It would wait for the release's gateways, and then freeze.
+            await execute(
+              `DELETE FROM gateways; INSERT INTO missing_nonces SELECT address, 0, 1000, 0 FROM accounts
+               ON CONFLICT (address) DO UPDATE SET next = 1000`,
+              'unscanned',
+            );
             reader = await startOnReleasedData('alpha-reader', '.', true);
           });
           afterAll(() => reader?.stop());
