@@ -172,6 +172,7 @@ const rows: Row[] = [
   ['givenUp', errors.givenUp('id', '0x01', 'refused'), -32000, 200, 500, 'outcome_unknown', false],
   ['hsmUnavailable', errors.hsmUnavailable('HSM_TIMEOUT', true, cause), -32603, 503, 503, 'hsm_unavailable', true],
   ['hsmUnavailable', errors.hsmUnavailable('PIN_LOCKED', false, cause), -32603, 503, 503, 'hsm_unavailable', false],
+  ['nodeLagging', errors.nodeLagging(), -32603, 502, 502, 'node_unavailable', true],
   ['privacyUnavailable', errors.privacyUnavailable(cause), -32603, 503, 503, 'privacy_unavailable', true],
   [
     'privateStateUnavailable',

@@ -197,7 +197,7 @@ function Freeze({ account: { name, address, frozen }, reload }: Props): VNode {
           <p>
             {frozen
               ? `Users can pay from this account again.${frozen.held?.count ? ` This also sends the held ${textOf(frozen.held)}.` : ''}`
-              : 'Nobody can pay from this account until an administrator unfreezes it. Signed payments that were not sent yet are held. Those that the network has may still complete.'}
+              : 'No user can pay from this account until an administrator unfreezes it. Signed payments that were not sent yet are held. Those that the network has may still complete.'}
           </p>
           <Form
             submit={`${verb} account`}

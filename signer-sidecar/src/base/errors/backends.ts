@@ -15,10 +15,16 @@ export const upstreamUnavailable = (cause: unknown) =>
   );
 
 export const nodeLagging = () =>
-  unavailable(
-    'node_unavailable',
+  new RpcError(
+    codes.internal,
     'the node may lack blocks, so the signer cannot check that its database has all payments; nothing was sent',
-    'Retry. If the error persists, check that the node has peers and that the chain advances (kubectl quorum status).',
+    {
+      reason: 'node_unavailable',
+      retryable: true,
+      action:
+        'Retry. If the error persists, check that the node has peers and that the chain advances (kubectl quorum status).',
+    },
+    { httpStatus: 502 },
   );
 
 export const privateStateUnavailable = (tessera: string, cause: unknown) =>

@@ -42,7 +42,11 @@ describe('typed data', () => {
     const context = {
       chainConfig: { chainId: CHAIN_ID },
       accounts: { get: () => ({ address }) },
-      authorization: new Authorization({ authorizers: [{ authorize: () => Promise.reject(refused) }] } as never),
+      store: { ready: () => true },
+      authorization: new Authorization({
+        freezes: { awaitRestored: async () => undefined },
+        authorizers: [{ authorize: () => Promise.reject(refused) }],
+      } as never),
     } as never;
     const caller = { rules: [] } as unknown as Caller;
     await expect(signTypedData(context, [address, { ...typed, message: {} }], caller)).rejects.toBe(refused);

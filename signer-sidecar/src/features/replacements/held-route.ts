@@ -11,8 +11,6 @@ import { withUnmined } from '../freezes/views.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import { type CancelContext, cancelHeld } from './cancel-held.ts';
 
-const PATH = '/v1/accounts/{account}/cancel-held';
-
 interface HeldContext extends CancelContext {
   readonly accounts: Accounts;
   readonly authorization: Authorization;
@@ -21,7 +19,7 @@ interface HeldContext extends CancelContext {
 export function cancelHeldRoute(context: HeldContext): RestRoute {
   return route({
     method: 'POST',
-    path: PATH,
+    path: '/v1/accounts/{account}/cancel-held',
     quorum: 'notNeeded',
     scope: ADMIN_SCOPE,
     summary: 'Cancels the signed transactions of a frozen account that no gateway has sent.',
@@ -47,7 +45,7 @@ async function cancelAll(
   const { store, accounts, authorization } = context;
   const account = namedAccount(accounts.known(), params.account);
   const { name, address } = account;
-  const method = `POST ${PATH}`;
+  const method = 'POST /v1/accounts/{account}/cancel-held';
   const rules = await authorization.authenticate(caller, account, { kind: 'message', method });
   const freeze = (await withLaterFreezes(store)).get(address);
   if (freeze === undefined) throw accountNotFrozen(name);
