@@ -64,8 +64,9 @@ export async function startPageGateway(
   const approval = { above: units('10000'), count: 1, roles: ['approver'] };
   const tokens = [{ address: token, maxPerTransaction: units('100000'), maxPerDay: units('500000'), approval }];
   const policiesFile = pki.file('policies.json');
+  const timeZone = noonZone();
   const declare = (...more: object[]): void => {
-    const list = [{ name: 'suppliers', roles: ['payer'], tokens, timeZone: noonZone() }, ...more];
+    const list = [{ name: 'suppliers', roles: ['payer'], tokens, timeZone }, ...more];
     writeFileSync(policiesFile, policiesDocument(list.map((each) => policy.parse(each))));
   };
   declare();

@@ -72,7 +72,7 @@ export class LoneAdministrator {
     const treasury = this.#treasury;
     const token = this.#token;
     const { length } = await treasury.transfersOnChain(token);
-    const accept = ['payee_changed', 'repeated_request'];
+    const accept = ['payee_changed', 'former_address', 'repeated_request'];
     const small = await treasury.pay('alice', { token, receiver: 'Acme GmbH', amount: '1', accept });
     await treasury.pay('alice', { token, receiver: OTHER, amount: '900000', accept }, { roles: ['ops'] });
     const transfers = (await treasury.transfersOnChain(token)).slice(length);
