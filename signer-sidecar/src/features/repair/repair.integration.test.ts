@@ -349,9 +349,9 @@ test('warns after five consecutive failed passes, and not earlier', async () => 
   await until(() => signer.status().databaseReady);
   await mined(await send());
   const call = vi.spyOn(chain, 'call').mockRejectedValue(new Error('no answer'));
-  await until(() => lines.length > 0);
+  await until(() => lines.some(({ msg }) => msg.includes('pending transactions')));
   call.mockRestore();
-  expect(lines[0]).toMatchObject({ level: 40, msg: expect.stringContaining('pending transactions'), times: 5 });
+  for (const line of lines) expect(line).toMatchObject({ level: 40, times: 5 });
 });
 
 test('resends mined transactions after the chain is rolled back', async () => {
