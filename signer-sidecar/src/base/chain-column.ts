@@ -1,7 +1,8 @@
 /** A wallet's export, such as Safe's address book, has the rows of all chains. One address can have another owner on each. */
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { quoted } from './file-problems.ts';
-import { plainName, type Table } from './table.ts';
+import { plainName } from './header.ts';
+import type { Table } from './table.ts';
 
 export const isChainColumn = (header: string): boolean => /^(chain|network)id$/.test(plainName(header));
 

@@ -5,6 +5,7 @@ import { MAX_FILE_BYTES, MAX_FILE_ROWS } from '@quorum-operator/common/contracts
 import { CsvError, type Options, parse } from 'csv-parse/sync';
 import type { RpcError } from './errors.ts';
 import { unreadable } from './file-problems.ts';
+import { countNamed, type Header, listed, requiredText } from './header.ts';
 
 const MAX_TITLE_LINES = 50;
 const MAX_LINE_LENGTH = 32_768;
@@ -14,12 +15,6 @@ const MAX_CELLS = 1_000_000;
 const SAVE_AS_CSV = 'Save the sheet as "CSV UTF-8".';
 /** A letter of UTF-8 that was read as Windows-1252, such as "Ã¼" for "ü". */
 export const MISREAD_UTF8: RegExp = /[ÂÃÅ][\u00a0-\u00bfŸ„œ‰‡]|â€/;
-
-export const plainName = (header: string): string =>
-  header
-    .normalize('NFKC')
-    .toLowerCase()
-    .replace(/[\s_:*#\p{Cf}-]/gu, '');
 
 export interface TableRecord {
   readonly line: number;
@@ -37,36 +32,50 @@ export interface Table {
 export const tooManyRows = (): RpcError =>
   unreadable('too_many_rows', `the file has more than ${MAX_FILE_ROWS.toLocaleString('en')} rows`, 'Split the file.');
 
-export interface Header {
-  columnOf(header: string): string | undefined;
-  /** The columns, for a message. */
-  readonly required: string;
+/** A line that may be the header, split at one of the separators. */
+interface Candidate extends TableRecord {
+  readonly delimiter: string;
+  /** The line's offset in the text. */
+  readonly start: number;
 }
 
 /** @throws RpcError file_refused */
 export function readTable(bytes: Buffer, expected: Header): Table {
   const text = decode(bytes).replace(/\r{1,2}\n|\r/g, '\n');
-  const declared = /^"?sep=([^"\n])/i.exec(text)?.[1];
   const lines = text.split('\n', MAX_TITLE_LINES);
+  const { line, delimiter, start } = findHeader(text, lines, expected);
+  const titles = lines
+    .slice(0, line - 1)
+    .map((title, above) => ({ line: above + 1, cells: firstRecord(title.slice(0, MAX_LINE_LENGTH), delimiter) }));
+  const [header, ...records] = recordsOf(text.slice(start), delimiter, line - 1);
+  return { delimiter, titles, header: header!, records };
+}
+
+/** The header is the first line that names two columns. Synonyms count only if no line does so without them. */
+function findHeader(text: string, lines: readonly string[], expected: Header): Candidate {
+  const declared = /^"?sep=([^"\n])/i.exec(text)?.[1];
+  let best: (Candidate & { count: number }) | undefined;
   let start = 0;
   for (const [at, { length }] of lines.entries()) {
-    for (const delimiter of [...(declared ?? ''), ',', ';', '\t']) {
+    for (const delimiter of length === 0 ? [] : [...(declared ?? ''), ',', ';', '\t']) {
       const cells = firstRecord(text.slice(start, start + MAX_LINE_LENGTH), delimiter);
-      if (new Set(cells.flatMap((cell) => expected.columnOf(cell) ?? [])).size < 2) continue;
-      const titles = lines
-        .slice(0, at)
-        .map((title, above) => ({ line: above + 1, cells: firstRecord(title.slice(0, MAX_LINE_LENGTH), delimiter) }));
-      const [header, ...records] = recordsOf(text.slice(start), delimiter, at);
-      return { delimiter, titles, header: header!, records };
+      const candidate = { line: at + 1, cells, delimiter, start };
+      if (countNamed(expected, cells, false) >= 2) return candidate;
+      const count = countNamed(expected, cells, true);
+      if (cells.filter(Boolean).length > 1 && count > (best?.count ?? -1)) best = { ...candidate, count };
     }
     start += length + 1;
   }
+  if (best !== undefined && best.count >= 2) return best;
   if (text.includes('\0'))
     throw unreadable('not_text', 'the file is binary, or UTF-16 without a byte order mark', SAVE_AS_CSV);
+  const found = best === undefined ? '' : `. Line ${best.line} has ${listed(best.cells)}`;
   throw unreadable(
     'no_header',
-    text.trim() === '' ? 'the file is empty' : `the file has no header in its first ${MAX_TITLE_LINES} lines`,
-    `Name the columns ${expected.required}, separated by commas, semicolons or tabs.`,
+    text.trim() === ''
+      ? 'the file is empty'
+      : `none of the first ${MAX_TITLE_LINES} lines names the required columns${found}`,
+    `Name the columns ${requiredText(expected)}, separated by commas, semicolons or tabs.`,
   );
 }
 

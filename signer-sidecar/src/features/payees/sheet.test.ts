@@ -21,6 +21,10 @@ test.each<[string, string | Buffer]>([
     `Suppliers\r\n\r\nNo.;Payee;Wallet address;\r\n7; Müller KG ;${ADDRESS};\r\n;;;`,
   ],
   ['a postal address beside the wallet address', `Name,Address,Wallet address\nMüller KG,Ring 1,${ADDRESS}`],
+  ['the header Supplier name', `Supplier name;Address\nMüller KG;${ADDRESS}`],
+  ["a vendor's number, name and wallet", `Vendor,Vendor name,Vendor address,Wallet\n7,Müller KG,Ring 1,${ADDRESS}`],
+  ['a synonym beside the name', `Company,Name,Address\nOurs,Müller KG,${ADDRESS}`],
+  ['synonyms in its title', `Company,Ours,Address,Ring 1\nname,address\nMüller KG,${ADDRESS}`],
   ['a repeated header', `address,name\naddress,name\n${ADDRESS},Müller KG`],
   ['Windows-1252', Buffer.from(`name,address\nMüller KG,${ADDRESS}`, 'latin1')],
   ['UTF-16', Buffer.from(`\ufeffname\taddress\r\nMüller KG\t${ADDRESS}`, 'utf16le')],
@@ -53,6 +57,18 @@ test.each<[string, string | Buffer, string[]]>([
   ['an unknown action', `name,address,action\nAcme,${ADDRESS},remvoe`, ['invalid_action']],
 ])('refuses a file with %s', (_, file, reasons) => {
   expect(reasonsOf(file)).toEqual(reasons);
+});
+
+test.each([
+  ['Suppliers, 2026\nLieferant;Address', 'Line 2 has "Lieferant", "Address"'],
+  ['Lieferant;Adresse', 'Line 1 has "Lieferant", "Adresse"'],
+  ['Lieferant;Address;Action', 'no column for the name, only "Lieferant", "Address", "Action"'],
+  ['Supplier;Vendor;Address', '2 columns for the name: "Supplier", "Vendor"'],
+])('names the cells of the unusable header %j', (header, cells) => {
+  const errors = [expect.objectContaining({ message: expect.stringContaining(cells) })];
+  expect(() => read(`${header}\nAcme;${ADDRESS}`)).toThrow(
+    expect.objectContaining({ data: expect.objectContaining({ errors }) }),
+  );
 });
 
 test("refuses the rows of Safe's address book that are for another chain, with their lines", () => {

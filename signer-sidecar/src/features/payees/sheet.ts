@@ -4,24 +4,33 @@ import type { FileProblem } from '@quorum-operator/common/contracts/payment-file
 import { otherChains } from '../../base/chain-column.ts';
 import { payeesRefused, RpcError } from '../../base/errors.ts';
 import { quoted } from '../../base/file-problems.ts';
+import { type Header, isNameOf, readHeader } from '../../base/header.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
-import { MISREAD_UTF8, plainName, readTable, type Table, type TableRecord } from '../../base/table.ts';
+import { MISREAD_UTF8, readTable, type Table, type TableRecord } from '../../base/table.ts';
 import type { RequestedPayee } from './edits.ts';
 
 /** Leaves room to replace every payee. */
 export const MAX_ROWS: number = 2 * MAX_PAYEES;
 
-const COLUMNS = new Map([
-  ...['name', 'payee', 'payeename'].map((header) => [header, 'name'] as const),
-  ...['address', 'payeeaddress', 'walletaddress'].map((header) => [header, 'address'] as const),
-  ['action', 'action'],
-]);
-const columnOf = (header: string): string | undefined => COLUMNS.get(plainName(header));
+const PARTY = '(supplier|vendor|beneficiary|recipient|receiver|creditor|company|counterparty)';
+const HEADER: Header<'name' | 'address' | 'action'> = {
+  name: {
+    names: [/^(name|payee(name)?)$/],
+    // Beside "Supplier name", "Supplier" is a number.
+    synonyms: [new RegExp(`^${PARTY}name$`), new RegExp(`^${PARTY}$`)],
+  },
+  address: {
+    // Beside a column of wallet addresses, "Address" is a postal address.
+    names: [/^(payee|wallet)address$/, /^(eth(ereum)?|blockchain)address$/, /^address$/],
+    synonyms: [new RegExp(`^(payee|${PARTY})?wallet(address)?$`), new RegExp(`^${PARTY}address$`)],
+  },
+  action: { names: [/^action$/], isOptional: true },
+};
 const ADDRESS = /0x[0-9a-f]{40}/i;
 
 function tableOf(bytes: Buffer): Table {
   try {
-    return readTable(bytes, { columnOf, required: 'name and address' });
+    return readTable(bytes, HEADER);
   } catch (error) {
     throw error instanceof RpcError ? payeesRefused(error.data.errors as FileProblem[]) : error;
   }
@@ -31,21 +40,14 @@ function tableOf(bytes: Buffer): Table {
 export function readPayeeSheet(bytes: Buffer, chainId: bigint): { requested: RequestedPayee[]; errors: FileProblem[] } {
   const table = tableOf(bytes);
   const { titles, header, records } = table;
-  // Beside a column of wallet addresses, "Address" is a postal address.
-  const withoutAddress = header.cells.map((cell) => (plainName(cell) === 'address' ? undefined : columnOf(cell)));
-  const columns = withoutAddress.includes('address') ? withoutAddress : header.cells.map(columnOf);
+  const { columns, errors } = readHeader(HEADER, header);
+  if (errors.length > 0) throw payeesRefused(errors);
   const refusal = (reason: string, message: string, action: string, line?: number): RpcError =>
     payeesRefused([{ line, reason, message, action }]);
-  for (const column of ['name', 'address', 'action']) {
-    const count = columns.filter((each) => each === column).length;
-    if (count === 1 || (count === 0 && column === 'action')) continue;
-    const message = `the header has ${count === 0 ? 'no column' : `${count} columns`} for the ${column}`;
-    throw refusal('invalid_header', message, `Name exactly one column ${column}.`, header.line);
-  }
   // Sorting a sheet can move its header below the payees.
   const above = titles.find(({ cells }) => ADDRESS.test(cells[columns.indexOf('address')] ?? ''));
   if (above) throw refusal('malformed', 'a payee stands above the header', 'Move the header to the top.', above.line);
-  const rows = records.filter(({ cells }) => columnOf(cells[columns.indexOf('address')] ?? '') !== 'address');
+  const rows = records.filter(({ cells }) => !isNameOf(HEADER.address, cells[columns.indexOf('address')] ?? ''));
   if (rows.length === 0) throw refusal('no_rows', 'the file has no payees', 'Add a row below the header.');
   if (rows.length > MAX_ROWS)
     throw refusal('too_many_rows', `the file has more than ${MAX_ROWS.toLocaleString('en')} rows`, 'Split the file.');

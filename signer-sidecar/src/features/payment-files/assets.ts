@@ -1,7 +1,8 @@
 /** Compares what a file calls its asset with the token that would be paid. A name never chooses a token. */
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { quoted } from '../../base/file-problems.ts';
-import { plainName, type Table } from '../../base/table.ts';
+import { plainName } from '../../base/header.ts';
+import type { Table } from '../../base/table.ts';
 import type { Column } from './columns.ts';
 
 interface AssetColumn {

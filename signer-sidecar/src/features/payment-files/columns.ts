@@ -1,19 +1,20 @@
 /** The columns of a payment file, and the headers that name them. */
-import { type Header, plainName } from '../../base/table.ts';
+import type { Header } from '../../base/header.ts';
 
 export type Column = 'recipient' | 'amount' | 'reference' | 'token';
 
-const COLUMNS = new Map<string, Column>([
-  ['recipient', 'recipient'],
-  ['receiver', 'recipient'],
-  ['payee', 'recipient'],
-  ['amount', 'amount'],
-  ['reference', 'reference'],
-  ['token', 'token'],
-  // Ignoring this column would pay its rows in the default token.
-  ['tokenaddress', 'token'],
-]);
-
-export const columnOf = (header: string): Column | undefined => COLUMNS.get(plainName(header));
-
-export const PAYMENT_HEADER: Header = { columnOf, required: 'recipient, amount and reference' };
+export const PAYMENT_HEADER: Header<Column> = {
+  recipient: {
+    // Beside a column of recipients, "Payee" is only a label.
+    names: [/^(recipient|receiver)$/, /^payee$/],
+    // These have one rank, so that a file with both a name and an address must say which one is paid.
+    synonyms: [/^(?=.)(recipient|receiver|payee|supplier|vendor|beneficiary|creditor)?(name|(wallet)?address)?$/],
+  },
+  amount: { names: [/^amount$/], synonyms: [/^paymentamount$/] },
+  reference: {
+    names: [/^reference$/],
+    synonyms: [/^(payment)?ref(erence|\.)?(number|no\.?)?$/, /^invoice(number|no\.?|reference)?$/],
+  },
+  // Ignoring "Token address" would pay its rows in the default token.
+  token: { names: [/^token(address)?$/], isOptional: true },
+};

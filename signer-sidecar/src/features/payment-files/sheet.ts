@@ -5,10 +5,11 @@ import { parseQuantity } from '../../base/amount.ts';
 import { isChainColumn, otherChains } from '../../base/chain-column.ts';
 import { fileRefused } from '../../base/errors.ts';
 import { quoted, unreadable } from '../../base/file-problems.ts';
+import { isNameOf, plainName, readHeader } from '../../base/header.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
-import { MISREAD_UTF8, plainName, readTable, type Table, type TableRecord, tooManyRows } from '../../base/table.ts';
+import { MISREAD_UTF8, readTable, type Table, type TableRecord, tooManyRows } from '../../base/table.ts';
 import { type AssetCell, assetColumnsOf } from './assets.ts';
-import { type Column, columnOf, PAYMENT_HEADER } from './columns.ts';
+import { type Column, PAYMENT_HEADER } from './columns.ts';
 import { type NumberFormat, numberFormat } from './number-format.ts';
 
 /** An absent recipient, amount or reference has an error already. `token` is absent if the file has no such column. */
@@ -51,7 +52,7 @@ export function readSheet(bytes: Buffer, chainId: bigint, decimalMark?: DecimalM
   const totals: Cells[] = [];
   for (const record of table.records) {
     const row = cellsOf(record);
-    if (REQUIRED.every((column) => columnOf(row[column]) === column)) continue;
+    if (REQUIRED.every((column) => isNameOf(PAYMENT_HEADER[column], row[column]))) continue;
     const damage = damageOf(table, record, columns.indexOf('amount'));
     const format = record === table.records.at(-1) ? formatOf(payments) : undefined;
     if (damage !== undefined) errors.push(damage);
@@ -93,15 +94,7 @@ function columnsOf({ header: { line, cells }, records }: Table): (Column | undef
       line,
     );
   }
-  // Beside a column of recipients, "Payee" is only a label.
-  const withoutPayee = cells.map((cell) => (plainName(cell) === 'payee' ? undefined : columnOf(cell)));
-  const columns = withoutPayee.includes('recipient') ? withoutPayee : cells.map(columnOf);
-  const errors = [...REQUIRED, 'token'].flatMap((column) => {
-    const count = columns.filter((each) => each === column).length;
-    if (count === 1 || (count === 0 && column === 'token')) return [];
-    const message = `the header has ${count === 0 ? 'no column' : `${count} columns`} for the ${column}`;
-    return { line, column, reason: 'invalid_header', message, action: `Name exactly one column ${column}.` };
-  });
+  const { columns, errors } = readHeader(PAYMENT_HEADER, { line, cells });
   if (errors.length > 0) throw fileRefused(errors);
   return columns;
 }
