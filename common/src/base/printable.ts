@@ -10,3 +10,11 @@ function escaped(character: string): string {
 export function printable(text: string): string {
   return text.replace(UNPRINTABLE, escaped);
 }
+
+/**
+ * Quotes a user's text within a message, so that the text cannot end the quotation. Text that JSON would give
+ * backslashes gets typographic marks instead, so straight marks always enclose a JSON string.
+ */
+export function inQuotes(text: string): string {
+  return /["\\]/.test(text) ? `“${printable(text).replaceAll('”', escaped)}”` : `"${printable(text)}"`;
+}

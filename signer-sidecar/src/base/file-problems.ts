@@ -1,10 +1,10 @@
 /** Reports the problems of an uploaded spreadsheet. */
-import { printable } from '@quorum-operator/common/base/printable.ts';
+import { inQuotes } from '@quorum-operator/common/base/printable.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { fileRefused, type RpcError } from './errors.ts';
 import { shortened } from './schema-issues.ts';
 
-export const quoted = (cell: string): string => `"${printable(shortened(cell, 80))}"`;
+export const quoted = (cell: string): string => inQuotes(shortened(cell, 80));
 
 /** Refuses a file whose rows cannot be read at all. */
 export function unreadable(reason: string, message: string, action: string, line?: number): RpcError {

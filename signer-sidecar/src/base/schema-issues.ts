@@ -14,11 +14,36 @@ const kinds: Record<string, string> = {
 export const shortened = (text: string, length: number): string =>
   text.length > length ? `${text.slice(0, length).toWellFormed()}…` : text;
 
-/** Never repeats a value, which may be a secret, or the whole of a long field name. */
+const BOUNDS: Record<string, string> = { '>=': 'at least', '<=': 'at most', '>': 'more than', '<': 'less than' };
+
+/** Zod's default messages. A schema's own message matches none. */
+const DEFAULTS: readonly (readonly [RegExp, (...parts: string[]) => string])[] = [
+  [/^Invalid input: expected \w+, received undefined$/, () => 'must be given'],
+  [
+    /^Invalid input: expected (\w+), received (\S+)$/,
+    (expected, received) => `must be ${kinds[expected] ?? expected}, not ${kinds[received] ?? received}`,
+  ],
+  [/^Too small: expected \w+ to have >=1 /, () => 'must not be empty'],
+  [
+    /^Too (?:small|big): expected \w+ to (have|be) ([<>]=?|)(.+)$/,
+    (verb, sign, bound) => `must ${verb} ${sign && `${BOUNDS[sign]} `}${bound}`,
+  ],
+  [/^Invalid (?:input|option): expected (.+)$/, (values) => `must be ${values.replaceAll('"|"', '", "')}`],
+  [/^Invalid (?:string|number): (must .+)$/, (rule) => rule],
+  [
+    /^Unrecognized key(s?): (.+)$/s,
+    (plural, names) => `has ${plural ? 'unknown fields' : 'an unknown field'}: ${names}`,
+  ],
+  [/^Invalid (?:input|key in|value in)\b/, () => 'is not valid'],
+  [/^Invalid ([\w -]+)$/, (format) => `must be a valid ${format}`],
+];
+
+/** Returns the words that follow a field's name. Never repeats a value, which may be a secret, or the whole of a long field name. */
 export function describeIssue({ message }: Pick<z.core.$ZodIssue, 'message'>): string {
-  const wrongType = /^Invalid input: expected (\w+), received (\w+)$/.exec(message);
-  if (wrongType === null) return shortened(message, 300);
-  const [, expected, received] = wrongType as unknown as [string, string, string];
-  if (received === 'undefined') return 'must be given';
-  return `must be ${kinds[expected] ?? expected}, not ${kinds[received] ?? received}`;
+  const text = shortened(message, 300);
+  for (const [pattern, words] of DEFAULTS) {
+    const match = pattern.exec(text);
+    if (match) return words(...match.slice(1));
+  }
+  return text;
 }

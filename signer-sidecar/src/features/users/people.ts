@@ -1,4 +1,5 @@
 /** Names people in warnings and in the descriptions of changes. */
+import { inQuotes } from '@quorum-operator/common/base/printable.ts';
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import type { Queries } from '../../adapters/store/store.ts';
@@ -11,13 +12,13 @@ interface Directory {
 }
 
 export const userText = ({ issuer, subject, name }: AuditActor & { name?: string | undefined }): string =>
-  `${personText({ subject: quoted(subject), name: name && JSON.stringify(name) })} of ${quoted(issuer)}`;
+  `${personText({ subject: quoted(subject), name: name && inQuotes(name) })} of ${quoted(issuer)}`;
 
 export const namedText = async ({ queries, organization }: Directory, user: AuditActor): Promise<string> =>
   userText(await withName(queries, organization, user));
 
 export const reasonText = (reason: string | null | undefined): string =>
-  reason ? ` Reason: ${JSON.stringify(reason)}.` : '';
+  reason ? ` Reason: ${inQuotes(reason)}.` : '';
 
 /** @param time RFC 3339, in UTC */
 export const timeText = (time: string): string => `on ${time.slice(0, 10)} at ${time.slice(11, 16)} UTC`;
