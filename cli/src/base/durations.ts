@@ -1,6 +1,7 @@
 /** Parses the options that take a duration. All accept the units of `parseDuration`, and name the option in errors. */
 
 import { parseDuration } from '@quorum-operator/common/base/duration.ts';
+import { instantOf } from '@quorum-operator/common/formats/zoned-time.ts';
 
 const EXAMPLES = 'such as 90s, 1h30m or 1w';
 
@@ -32,15 +33,21 @@ export function ageSeconds(text: string): number {
 
 type TimeRange = Readonly<Partial<Record<'since' | 'until', string>>>;
 
-/** Converts times, dates and ages to RFC 3339. An age needs a unit, because a bare number could be a year. */
-export function timeRange({ since, until }: TimeRange, now: Date): TimeRange {
-  return { since: timeOf('since', since, now), until: timeOf('until', until, now) };
+/**
+ * Converts times, dates and ages to RFC 3339. An age needs a unit, because a bare number could be a year.
+ * @param timeZone the zone of a date, and of a time without an offset
+ */
+export function timeRange({ since, until }: TimeRange, now: Date, timeZone?: string): TimeRange {
+  return { since: timeOf('since', since, now, timeZone), until: timeOf('until', until, now, timeZone) };
 }
 
-function timeOf(option: string, text: string | undefined, now: Date): string | undefined {
+function timeOf(option: string, text: string | undefined, now: Date, timeZone?: string): string | undefined {
   if (text === undefined) return undefined;
   const age = parseDuration(text);
-  const time = new Date(age === undefined ? text : now.getTime() - Math.round(age * 1000));
+  const time =
+    timeZone !== undefined && /^\d{4}-\d\d-\d\d(T[\d:.]+)?$/.test(text)
+      ? instantOf(text, timeZone)
+      : new Date(age === undefined ? text : now.getTime() - Math.round(age * 1000));
   // Date reads 30 February as 2 March.
   const [, day = ''] = /^(\d{4}-\d{2}-\d{2})(T|$)/.exec(text) ?? [];
   const isValid = age !== undefined || new Date(day).toJSON()?.startsWith(day);

@@ -26,6 +26,18 @@ test.each([
   );
 });
 
+test.each(['text', 'csv'])('reads dates and writes %s in the given time zone', async (output) => {
+  const { gateway, access } = await standInAccess();
+  const since = '2025-12-31T23:00:00.000Z';
+  const body = rendered(statementJson({ ...head, since }), [{ ...credit, time: since }]);
+  gateway.next.push((response) => response.writeHead(200, JSON_TYPE).end(body));
+  const options = ['--since', '2026-01-01', '--time-zone', 'Europe/Berlin', '-o', output];
+  const { stdout } = await runPlugin(['statement', ...options, ...access]);
+  expect(decodeURIComponent(gateway.requests[0]!.target)).toContain(`since=${since}`);
+  expect(stdout).toMatch(/^(entry,)?2026-01-01T00:00:00\+01:00.*invoice-1/m);
+  expect(stdout).not.toMatch(/\dZ/);
+});
+
 test('an aborted response fails, and has no result row', async () => {
   const { gateway, access } = await standInAccess();
   gateway.next.push((response) =>

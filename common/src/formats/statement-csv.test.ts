@@ -70,5 +70,22 @@ test.each([
   const result = ['period_from', 'period_before', 'time_zone', 'status', 'time'].map((name) =>
     column(csv, name).at(-1),
   );
-  expect(result).toEqual([from, before, zone, 'reconciled_up_to', credit.time]);
+  expect(result.slice(0, 4)).toEqual([from, before, zone, 'reconciled_up_to']);
+  expect(Date.parse(result[4]!)).toBe(Date.parse(credit.time));
+});
+
+test("writes every time with the zone's offset at that time, also in notes", () => {
+  const [newYear, summer] = ['2025-12-31T23:00:00.000Z', '2026-03-29T01:00:00.000Z'];
+  const gaps = [{ reason: 'period_open', message: `The newest block is from ${summer}.` } as const];
+  const acknowledgement = { by: { issuer: 'i', subject: 's' }, at: summer, reason: 'Fee' };
+  const entries = ['2026-03-29T00:59:59.000Z', summer].map((time) => ({ ...credit, time, acknowledgement }));
+  const csv = rendered(statementCsv({ ...head, gaps }, 'Europe/Berlin'), [{ ...credit, time: newYear }, ...entries], {
+    reconciledUpTo: summer,
+  });
+  expect(column(csv, 'time').slice(2, 5)).toEqual([
+    '2026-01-01T00:00:00+01:00',
+    '2026-03-29T01:59:59+01:00',
+    '2026-03-29T03:00:00+02:00',
+  ]);
+  expect(csv).not.toMatch(/\dZ/);
 });

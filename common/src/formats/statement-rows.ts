@@ -36,14 +36,10 @@ export function runningRows(
 }
 
 /** Returns the sentences that explain a row. They can contain an administrator's text. */
-export function notesOf({
-  kind,
-  count,
-  firstBlock,
-  lastBlock,
-  authorization,
-  acknowledgement,
-}: StatementRow): string[] {
+export function notesOf(
+  { kind, count, firstBlock, lastBlock, authorization, acknowledgement }: StatementRow,
+  timeText: (time: string) => string,
+): string[] {
   const notes: string[] = [];
   if (kind === 'unexplained') {
     const blocks = firstBlock === lastBlock ? `block ${lastBlock}` : `blocks ${firstBlock} to ${lastBlock}`;
@@ -53,15 +49,7 @@ export function notesOf({
   if (authorization) notes.push(`Covered by the signer's ${authorization.kind} for ${authorization.spender}.`);
   if (acknowledgement) {
     const { by, at, reason } = acknowledgement;
-    notes.push(`Acknowledged by ${personText(by)} at ${zonedTime(at, 'UTC')}: ${reason}`);
+    notes.push(`Acknowledged by ${personText(by)} at ${timeText(at)}: ${reason}`);
   }
   return notes;
-}
-
-/** Returns a time in RFC 3339 with the offset of a time zone. Throws RangeError for an unknown zone. */
-export function zonedTime(time: string, timeZone: string): string {
-  const name = timeZone === 'UTC' ? '' : new Date(time).toLocaleString('en', { timeZone, timeZoneName: 'longOffset' });
-  const [offset = 'Z'] = /[+-]\d\d:\d\d/.exec(name) ?? [];
-  const local = new Date(Date.parse(time) - Date.parse(`1970-01-01T00:00${offset}`));
-  return local.toISOString().replace(/(\.000)?Z/, offset);
 }

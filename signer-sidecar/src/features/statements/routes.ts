@@ -1,5 +1,6 @@
 import { acknowledged, statement, statementJson } from '@quorum-operator/common/contracts/statement.ts';
 import { statementCsv } from '@quorum-operator/common/formats/statement-csv.ts';
+import { isTimeZone } from '@quorum-operator/common/formats/zoned-time.ts';
 import { z } from 'zod';
 import { databaseError, invalidParams, throwDatabaseError } from '../../base/errors.ts';
 import { parseQuery, timeParameter } from '../../base/rest-input.ts';
@@ -38,7 +39,7 @@ const statementQuery = z.strictObject({
     .max(64)
     .refine(isTimeZone, 'must be a time zone such as Europe/Berlin')
     .default('UTC')
-    .meta({ description: "The time zone in which CSV names the period's bounds." }),
+    .meta({ description: 'The time zone of the times in CSV.' }),
 });
 
 const acknowledgeBody = statementQuery
@@ -110,12 +111,4 @@ function accountOf(accounts: Accounts, name: string | undefined): Account {
   const known = accounts.known();
   const current = accounts.list().at(-1) ?? known[0]!;
   return name === undefined && accounts.lineage(current).length === known.length ? current : namedAccount(known, name);
-}
-
-function isTimeZone(timeZone: string): boolean {
-  try {
-    return Boolean(new Intl.DateTimeFormat('en', { timeZone }));
-  } catch {
-    return false;
-  }
 }
