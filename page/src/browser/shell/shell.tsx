@@ -6,7 +6,9 @@ import { type App, AppContext, permissionsOf } from '../ui/app.ts';
 import { Button } from '../ui/form.tsx';
 import { useLoad, useWindowEvent } from '../ui/hooks.ts';
 import { Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { currentView } from '../ui/navigation.ts';
 import { Text } from '../ui/text.tsx';
+import { setOwnIssuer } from '../ui/wording.ts';
 import { Accounts } from '../views/accounts.tsx';
 import { Approval } from '../views/approval.tsx';
 import { Approvals } from '../views/approvals.tsx';
@@ -59,6 +61,7 @@ async function loadApp({ api, readOnly }: Connection): Promise<App> {
     if (problemOf(error)?.status !== 404) throw error;
     throw new Error('This gateway does not sign. Use the gateway of a signer.');
   });
+  setOwnIssuer(me.issuer);
   const { accounts } = await api.call('get', me.scopes.includes('rpc://eth_accounts') ? '/v1/accounts' : '/v1/assets');
   return { api, me, accounts, can: permissionsOf(me, readOnly) };
 }
@@ -73,7 +76,7 @@ export function Shell(connection: Connection): VNode {
   const app = loading.value;
   const sections = app ? sectionsOf(app) : [];
   const home = app?.can.setup && !app.can.users ? 'setup' : sections[0]?.path;
-  const [, path = home, id] = /^#\/([^/]+)(?:\/(.+))?/.exec(location.hash) ?? [];
+  const { path = home, id } = currentView();
   const hasPassword = app?.can.enrol && app.me.enrolled;
   const section = [...sections, ...(hasPassword ? [PASSWORD] : [])].find((each) => each.path === path);
   // A newcomer who follows a link redeems their invitation in its place, and then sees the item.
@@ -174,6 +177,7 @@ export function Shell(connection: Connection): VNode {
 function Content({ app, section, id }: { app: App; section: Section | undefined; id: string | undefined }): VNode {
   const { me, can } = app;
   const { View = Unavailable, Item = Unavailable } = section ?? {};
+  const { visit } = currentView();
   const view = [section?.path, id].filter(Boolean).join('/');
   return (
     <AppContext.Provider value={app}>
@@ -184,7 +188,13 @@ function Content({ app, section, id }: { app: App; section: Section | undefined;
           The outcome of your last payment is unknown. <a href="#/pay">Check it</a>
         </Notice>
       )}
-      {id === undefined ? <View /> : /^[0-9a-f-]{36}$/i.test(id) ? <Item key={view} id={id} /> : <Unavailable />}
+      {id === undefined ? (
+        <View key={visit} />
+      ) : /^[0-9a-f-]{36}$/i.test(id) ? (
+        <Item key={visit} id={id} />
+      ) : (
+        <Unavailable />
+      )}
     </AppContext.Provider>
   );
 }

@@ -1,5 +1,6 @@
 /** Makes the browser's Back button agree with what the page is doing. */
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import type { Fields } from './form.tsx';
 import { useWindowEvent } from './hooks.ts';
 
 const STEP = 'step';
@@ -40,4 +41,52 @@ export function replaceView(path: string): void {
 export function pushView(path: string): void {
   history.pushState(null, '');
   replaceView(path);
+}
+
+let current = { hash: location.hash, visit: 0 };
+
+/** Reads `#/path/id?query`. `visit` changes when the user navigates, but not when a view changes its own query. */
+export function currentView(): { path?: string; id?: string; visit: number } {
+  if (location.hash !== current.hash) current = { hash: location.hash, visit: current.visit + 1 };
+  const [, path, id] = /^#\/([^/?]+)(?:\/([^?]+))?/.exec(location.hash) ?? [];
+  return { path, id, visit: current.visit };
+}
+
+/** A review or a dialog does not outlive Back or a reload, so neither do its filters and pages. */
+const isTransient = (): boolean => holds > 0 || history.state === STEP;
+
+const readQuery = (): Fields =>
+  isTransient() ? {} : Object.fromEntries(new URLSearchParams(location.hash.split('?')[1]));
+
+function writeQuery(fields: Fields): void {
+  if (isTransient()) return;
+  const query = String(new URLSearchParams(Object.entries(fields).filter(([, value]) => value) as string[][]));
+  history.replaceState(history.state, '', `${location.hash.split('?')[0] || '#/'}${query && `?${query}`}`);
+  current = { ...current, hash: location.hash };
+}
+
+/** A view's filters, which are kept in the URL for Back and a reload. Setting them returns its lists to their first page. */
+export function useFilters(): [Fields, (filters: Fields) => void] {
+  const [filters, setFilters] = useState(readQuery);
+  const set = (next: Fields): void => {
+    writeQuery(next);
+    setFilters(next);
+  };
+  return [filters, set];
+}
+
+/** The position in one list, which is kept in the URL while the view shows that list. */
+export function usePosition(list: string): [string, (position: string) => void] {
+  const name = `at-${list.replaceAll(' ', '-')}`;
+  const [position, setPosition] = useState(() => readQuery()[name] ?? '');
+  const keep = (next: string): void => writeQuery({ ...readQuery(), [name]: next });
+  useLayoutEffect(() => {
+    const { visit } = currentView();
+    return () => void (name in readQuery() && visit === currentView().visit && keep(''));
+  }, []);
+  const set = (next: string): void => {
+    keep(next);
+    setPosition(next);
+  };
+  return [position, set];
 }

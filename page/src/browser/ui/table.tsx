@@ -1,8 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button, Select } from './form.tsx';
 import { useLoad } from './hooks.ts';
 import { Loaded } from './layout.tsx';
+import { usePosition } from './navigation.ts';
 
 export type Columns<Row> = Readonly<Record<string, (row: Row) => ComponentChildren>>;
 
@@ -12,21 +13,28 @@ interface TableProps<Row> {
   readonly columns: Columns<Row>;
 }
 
+interface RowsProps<Row> extends TableProps<Row> {
+  readonly rows: readonly Row[];
+  readonly perPage?: number;
+  /** A new object turns to the row with this index, and gives it the focus. */
+  readonly target?: { readonly index: number };
+}
+
 /** On a phone, each row is a block with labels. */
-export function Table<Row>({
-  what,
-  columns,
-  rows,
-  perPage = 100,
-}: TableProps<Row> & { rows: readonly Row[]; perPage?: number }): VNode {
-  const [wanted, setWanted] = useState(0);
+export function Table<Row>({ what, columns, rows, perPage = 100, target }: RowsProps<Row>): VNode {
+  const [wanted, setWanted] = usePosition(what);
   const card = useRef<HTMLDivElement>(null);
   const starts = Array.from({ length: Math.ceil(rows.length / perPage) }, (_, page) => page * perPage);
-  const start = Math.min(wanted, starts.at(-1) ?? 0);
+  const start = starts.findLast((at) => at <= Number(wanted)) ?? 0;
   const turn = (to: number): void => {
-    setWanted(to);
+    setWanted(String(to || ''));
     card.current?.scrollIntoView();
   };
+  useLayoutEffect(() => {
+    if (target === undefined) return;
+    setWanted(String(target.index || ''));
+    requestAnimationFrame(() => card.current?.querySelector<HTMLElement>('tr[tabindex]')?.focus());
+  }, [target]);
   if (rows.length === 0) return <p class="card empty">There are no {what}.</p>;
   const names = Object.keys(columns);
   return (
@@ -43,7 +51,7 @@ export function Table<Row>({
         </thead>
         <tbody>
           {rows.slice(start, start + perPage).map((row, index) => (
-            <tr key={index}>
+            <tr key={index} tabIndex={start + index === target?.index ? -1 : undefined}>
               {names.map((name) => (
                 <td key={name} data-column={name}>
                   <div>{columns[name]!(row)}</div>
@@ -77,8 +85,9 @@ interface PagedProps<Row> extends TableProps<Row> {
 
 /** A list that the gateway returns in pages, newest first. */
 export function PagedTable<Row>(props: PagedProps<Row>): VNode {
-  const [cursors, setCursors] = useState<string[]>([]);
-  return <Page key={cursors.length} {...props} cursors={cursors} onTurn={setCursors} />;
+  const [position, setPosition] = usePosition(`older ${props.what}`);
+  const cursors = position.split(' ').filter(Boolean);
+  return <Page key={position} {...props} cursors={cursors} onTurn={(next) => setPosition(next.join(' '))} />;
 }
 
 function Page<Row>({

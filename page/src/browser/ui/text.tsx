@@ -3,7 +3,9 @@ import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts'
 import type { VNode } from 'preact';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from './app.ts';
-import { plainAmounts } from './wording.ts';
+import { plainAmounts, timeText } from './wording.ts';
+
+export { timeText };
 
 /** Text that a user or a contract wrote. Invisible characters are escaped, and its direction affects nothing around it. */
 export function Text({ of }: { of: string | undefined }): VNode {
@@ -33,10 +35,6 @@ export function Person({ of: { issuer, subject, name } }: { of: Schemas['Actor']
 
 export const isSamePerson = (one: Schemas['Actor'], other: Schemas['Actor'] | undefined): boolean =>
   one.issuer === other?.issuer && one.subject === other.subject;
-
-const TIME = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
-
-export const timeText = (time: string): string => TIME.format(new Date(time));
 
 export function Time({ of }: { of: string }): VNode {
   return <time dateTime={of}>{timeText(of)}</time>;

@@ -1,10 +1,10 @@
 import { paidText } from '@quorum-operator/common/formats/file-outcome.ts';
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Select } from '../ui/form.tsx';
 import { Badge, Heading } from '../ui/layout.tsx';
+import { useFilters } from '../ui/navigation.ts';
 import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, counted, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts } from '../ui/wording.ts';
@@ -104,7 +104,8 @@ const COLUMNS: Columns<Schemas['Approval']> = {
 
 export function Approvals(): VNode {
   const { api, can } = useApp();
-  const [shown, setShown] = useState('pending');
+  const [filters, setFilters] = useFilters();
+  const shown = filters.show === 'any' ? 'any' : 'pending';
   const state = shown === 'pending' ? shown : undefined;
   const read = async (before: string | undefined) => {
     const query = { state, kind: 'any', before, all: `${can.readAll}` } as const;
@@ -118,7 +119,7 @@ export function Approvals(): VNode {
         <Select
           label="Show"
           value={shown}
-          onChange={setShown}
+          onChange={(show) => setFilters({ show })}
           options={[
             ['pending', 'Waiting requests'],
             ['any', 'All requests'],

@@ -6,8 +6,9 @@ import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Facts, Failure, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
 import { replaceView } from '../ui/navigation.ts';
-import { Closure, counted, isSamePerson, Person, Text, Time, timeText } from '../ui/text.tsx';
-import { type ChangeView, Requester, TITLES, withPlainAmounts } from './changes.tsx';
+import { Closure, counted, isSamePerson, Person, Text, Time } from '../ui/text.tsx';
+import { lineText, sentences } from '../ui/wording.ts';
+import { type ChangeView, Requester, TITLES } from './changes.tsx';
 import { FinishInvitation, InvitationOutcome, InvitationStep, type Invited, isReadyToFinish } from './invite.tsx';
 import { WaitingPayments } from './payee-edits.tsx';
 
@@ -48,7 +49,7 @@ function Lines({ title, lines, firstLines }: LineGroup): VNode {
       <ul class="lines" aria-label={title}>
         {(isOpen ? lines : firstLines).map((line, at) => (
           <li key={at}>
-            <Text of={withPlainAmounts(line)} />
+            <Text of={lineText(line)} />
           </li>
         ))}
       </ul>
@@ -62,7 +63,7 @@ function Lines({ title, lines, firstLines }: LineGroup): VNode {
 }
 
 function Details(change: ChangeView): VNode {
-  const { state, summary, nextStep, dueAt, requestedAt, confirmations, closedBy, closedAt, reason } = change;
+  const { state, summary, nextStep, requestedAt, confirmations, closedBy, closedAt, reason } = change;
   const [tone, title] = STATES[state];
   const groups = groupsOf(change);
   const isClosedByUser = closedBy && closedBy.issuer !== 'quorum-operator' && state !== 'applied';
@@ -70,7 +71,7 @@ function Details(change: ChangeView): VNode {
     <>
       <Notice tone={tone} title={title}>
         <Closure by={isClosedByUser ? closedBy : undefined} reason={reason} />
-        {change.invitation ? <InvitationStep {...change} /> : dueAt ? nextStep?.replace(dueAt, timeText) : nextStep}
+        {change.invitation ? <InvitationStep {...change} /> : sentences(nextStep)}
       </Notice>
       {groups
         .filter(({ isWarning }) => isWarning)
@@ -82,7 +83,7 @@ function Details(change: ChangeView): VNode {
       <WaitingPayments of={change.waitingPayments} />
       <section class="card stack">
         <h2>
-          <Text of={withPlainAmounts(summary)} />
+          <Text of={lineText(summary)} />
         </h2>
         <Facts
           of={{

@@ -1,13 +1,13 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Select } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { Badge, Heading, Loaded } from '../ui/layout.tsx';
+import { useFilters } from '../ui/navigation.ts';
 import { type Columns, PagedTable, Table } from '../ui/table.tsx';
 import { counted, Person, Text, Time } from '../ui/text.tsx';
-import { plainAmounts } from '../ui/wording.ts';
+import { lineText } from '../ui/wording.ts';
 
 export type ChangeView = Schemas['Change'];
 
@@ -34,10 +34,6 @@ const CLOSED = {
   expired: ['plain', 'Expired'],
 } as const;
 
-/** Names and reasons are in quotation marks, and stay as they are. */
-export const withPlainAmounts = (line: string): string =>
-  line.replace(/"(?:[^"\\]|\\.)*"|[^"]+/g, (part) => (part.startsWith('"') ? part : plainAmounts(part)));
-
 export const Requester = ({ user }: ChangeView): VNode =>
   user ? <Person of={user} /> : <>An edit of the configuration</>;
 
@@ -56,7 +52,7 @@ const COLUMNS: Columns<ChangeView> = {
     <>
       <a href={`#/changes/${id}`}>{TITLES[kind]}</a>
       <small>
-        <Text of={withPlainAmounts(summary)} />
+        <Text of={lineText(summary)} />
       </small>
     </>
   ),
@@ -111,7 +107,8 @@ function Waiting(): VNode {
 
 export function Changes(): VNode {
   const { api } = useApp();
-  const [shown, setShown] = useState('waiting');
+  const [filters, setFilters] = useFilters();
+  const shown = filters.show === 'decided' ? 'decided' : 'waiting';
   const read = async (before: string | undefined) => {
     const { changes, next } = await api.call('get', '/v1/changes', { query: { state: 'decided', before } });
     return { rows: changes, next };
@@ -123,7 +120,7 @@ export function Changes(): VNode {
         <Select
           label="Show"
           value={shown}
-          onChange={setShown}
+          onChange={(show) => setFilters({ show })}
           options={[
             ['waiting', 'Waiting changes'],
             ['decided', 'Decided changes'],

@@ -1,9 +1,10 @@
 /** The contents of a payment file, which look the same to its payer and its approvers. */
 import type { ComponentChildren, VNode } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { Input } from '../ui/form.tsx';
 import { Badge, Facts, Notice } from '../ui/layout.tsx';
+import { useFilters } from '../ui/navigation.ts';
 import { type Columns, Table } from '../ui/table.tsx';
 import { amountOf, counted, Figure, Text } from '../ui/text.tsx';
 import { sentences } from '../ui/wording.ts';
@@ -69,7 +70,8 @@ export function FileReview({ name, totals, rows = [], warnings = [], more, withS
 const ROWS_PER_PAGE = 20;
 
 function AllRows({ columns, rows }: { columns: Columns<Row>; rows: readonly Row[] }): VNode {
-  const [wanted, setWanted] = useState('');
+  const [{ find = '' }, setFilters] = useFilters();
+  const wanted = find.trim().toLowerCase();
   const found = rows.filter(
     ({ line, reference, recipient, recipientName, formerPayee }) =>
       String(line) === wanted ||
@@ -82,11 +84,12 @@ function AllRows({ columns, rows }: { columns: Columns<Row>; rows: readonly Row[
           label="Find a line, payee or reference"
           name="find"
           type="search"
-          onInput={({ currentTarget }) => setWanted(currentTarget.value.trim().toLowerCase())}
+          defaultValue={find}
+          onInput={({ currentTarget }) => setFilters({ find: currentTarget.value })}
         />
       )}
       <Table
-        key={wanted}
+        key={find}
         what={wanted ? 'matching rows' : 'rows'}
         columns={columns}
         rows={found}

@@ -9,7 +9,7 @@ import type { Schemas } from '../api/types.ts';
 import { saveCsv } from '../ui/files.ts';
 import { Badge, Notice, type Tone } from '../ui/layout.tsx';
 import { Text } from '../ui/text.tsx';
-import { plainAmounts } from '../ui/wording.ts';
+import { lineText } from '../ui/wording.ts';
 
 export type Edit = Schemas['PayeeEdit'];
 
@@ -99,7 +99,7 @@ export function WaitingPayments({ of }: { of: readonly Schemas['WaitingPayment']
       <ul class="lines">
         {of.map((each, at) => (
           <li key={at}>
-            <Text of={plainAmounts(waitingText(each))} />
+            <Text of={lineText(waitingText(each))} />
           </li>
         ))}
       </ul>

@@ -6,6 +6,7 @@ import { useApp } from '../ui/app.ts';
 import { Button, Input } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { useFilters } from '../ui/navigation.ts';
 import { type Columns, Table } from '../ui/table.tsx';
 import { Address, counted } from '../ui/text.tsx';
 import { ProposalDialog, type ProposalForm } from './payee-dialog.tsx';
@@ -99,7 +100,8 @@ const searchable = (text: string): string =>
 const BY_NAME = new Intl.Collator('en', { numeric: true });
 
 function List({ payees, selfService, open }: Props): VNode {
-  const [wanted, setWanted] = useState('');
+  const [{ find = '' }, setFilters] = useFilters();
+  const wanted = searchable(find);
   const sorted = useMemo(() => payees.toSorted((one, other) => BY_NAME.compare(one.name, other.name)), [payees]);
   const found = sorted.filter(({ name, address }) => searchable(`${name} ${address}`).includes(wanted));
   const columns: Columns<Payee> = {
@@ -125,11 +127,12 @@ function List({ payees, selfService, open }: Props): VNode {
           label="Find a name or address"
           name="find"
           type="search"
-          onInput={({ currentTarget }) => setWanted(searchable(currentTarget.value))}
+          defaultValue={find}
+          onInput={({ currentTarget }) => setFilters({ find: currentTarget.value })}
         />
         <Button onClick={() => savePayees('payees.csv', sorted)}>Download all as CSV</Button>
       </div>
-      <Table key={wanted} what={wanted ? 'matching payees' : 'payees'} columns={columns} rows={found} perPage={25} />
+      <Table key={find} what={wanted ? 'matching payees' : 'payees'} columns={columns} rows={found} perPage={25} />
     </>
   );
 }

@@ -20,15 +20,21 @@ export function useAssets(): Loading<Assets> {
 interface SourceProps {
   readonly assets: Assets;
   readonly paying?: boolean;
+  readonly initial?: Fields;
 }
 
-export function SourceFields({ assets: { accounts: all, tokens }, paying }: SourceProps): VNode {
+export function SourceFields({ assets: { accounts: all, tokens }, paying, initial = {} }: SourceProps): VNode {
   const { can } = useApp();
   const accounts = [...all.filter(({ retired }) => !retired), ...all.filter(({ retired }) => retired && !paying)];
-  const first = accounts.find(({ rules }) => rules.length > 0) ?? accounts[0];
+  const isListed = initial.token === 'native' || tokens.some(({ token }) => token === initial.token);
+  const first =
+    accounts.find(({ name }) => name === initial.account) ??
+    accounts.find(({ rules }) => rules.length > 0) ??
+    accounts[0];
   const [account, setAccount] = useState(first?.name ?? '');
   // If no token is known, a payer must choose. The coin is no default.
-  const [token, setToken] = useState(first?.rules[0]?.token ?? tokens[0]?.token ?? (paying ? '' : 'native'));
+  const usual = first?.rules[0]?.token ?? tokens[0]?.token ?? (paying ? '' : 'native');
+  const [token, setToken] = useState(initial.token === undefined ? usual : isListed ? initial.token : '');
   const options = tokens.map(({ token, symbol = 'Token' }) => [token, `${printable(symbol)} · ${token}`] as const);
   const rules = accounts.find(({ name }) => name === account)?.rules.filter((rule) => rule.token === token) ?? [];
   const isPrivate =
@@ -52,7 +58,9 @@ export function SourceFields({ assets: { accounts: all, tokens }, paying }: Sour
         onChange={setToken}
         options={[...options, ['native', 'Network coin'], ['', 'Another token…']]}
       />
-      {token === '' && <Input label="Token address" name="token" required />}
+      {token === '' && (
+        <Input label="Token address" name="token" required defaultValue={isListed ? undefined : initial.token} />
+      )}
       {paying && can.balances && token !== '' && (
         <Balance key={`balance ${account} ${token}`} account={account} token={token} />
       )}

@@ -1,18 +1,20 @@
 import { COIN, formatAmount } from '@quorum-operator/common/ethereum/amounts.ts';
-import { notesOf, runningRows, type StatementRow, zonedTime } from '@quorum-operator/common/formats/statement-rows.ts';
+import { notesOf, runningRows, type StatementRow } from '@quorum-operator/common/formats/statement-rows.ts';
+import { zonedTimes } from '@quorum-operator/common/formats/zoned-time.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { InputOf, Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { saveCsv } from '../ui/files.ts';
 import { Button, daysOf, type Fields, Form, Input } from '../ui/form.tsx';
-import { useAction } from '../ui/hooks.ts';
+import { useAction, useLoad } from '../ui/hooks.ts';
 import { Badge, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
+import { useFilters } from '../ui/navigation.ts';
 import { type Columns, Table } from '../ui/table.tsx';
 import { Address, counted, Figure, Text, Time } from '../ui/text.tsx';
-import { plainAmounts, sentences } from '../ui/wording.ts';
+import { plainAmounts, sentences, timeText } from '../ui/wording.ts';
 import { Acknowledge, isOpenDebit } from './acknowledge.tsx';
-import { SourceFields, sourceOf, useAssets } from './source.tsx';
+import { SourceFields, useAssets } from './source.tsx';
 
 interface Shown {
   readonly query: InputOf<'get', '/v1/statement'>['query'];
@@ -36,17 +38,16 @@ const periodOf = ({ period, since, until, opening, closing }: Schemas['Statement
   period ?? { since: since ?? opening.time, until: until ?? closing.time };
 
 export function Statement(): VNode {
-  const app = useApp();
   const assets = useAssets();
-  const [shown, setShown] = useState<Shown>();
+  const [filters, setFilters] = useFilters();
+  const [round, setRound] = useState(0);
   const show = async (fields: Fields): Promise<void> => {
-    setShown(undefined);
-    const { account, token } = sourceOf(fields);
-    const query = { account, token, ...daysOf(fields) };
-    setShown({ query, statement: await app.api.call('get', '/v1/statement', { query }) });
+    // Refuses a period that ends before it begins.
+    daysOf(fields);
+    setFilters(fields);
+    setRound(round + 1);
   };
-  const reload = async ({ query }: Shown): Promise<void> =>
-    setShown({ query, statement: await app.api.call('get', '/v1/statement', { query }) });
+  const isShown = filters.token !== undefined;
   const now = new Date();
   const firstOfMonth = `${now.getFullYear()}-${String(now.getMonth() + 1).padStart(2, '0')}-01`;
   return (
@@ -55,20 +56,37 @@ export function Statement(): VNode {
       <Loaded from={assets} what="the tokens">
         {(known) => (
           <Form layout="inline" submit="Show statement" onSubmit={show}>
-            <SourceFields assets={known} />
-            <Input label="First day" name="first" type="date" defaultValue={firstOfMonth} />
-            <Input label="Last day (optional)" name="last" type="date" />
+            <SourceFields assets={known} initial={filters} />
+            <Input label="First day" name="first" type="date" defaultValue={isShown ? filters.first : firstOfMonth} />
+            <Input label="Last day (optional)" name="last" type="date" defaultValue={filters.last} />
           </Form>
         )}
       </Loaded>
-      {shown && <Report {...shown} reload={() => reload(shown)} />}
+      {isShown && <LoadedReport key={round} filters={filters} />}
     </>
   );
 }
 
+function LoadedReport({ filters }: { filters: Fields }): VNode {
+  const { api } = useApp();
+  const shown = useLoad(async (): Promise<Shown> => {
+    const query = { account: filters.account, token: filters.token!.trim(), ...daysOf(filters) };
+    return { query, statement: await api.call('get', '/v1/statement', { query }) };
+  });
+  return (
+    <Loaded from={shown} what="the statement">
+      {(loaded) => <Report {...loaded} reload={async () => shown.reload()} />}
+    </Loaded>
+  );
+}
+
+/** The notice links to this many debits. Acknowledging one makes room for the next. */
+const MAX_LINKED_DEBITS = 5;
+
 function Report({ query, statement, reload }: Shown & { reload(): Promise<void> }): VNode {
   const { can } = useApp();
   const [debit, setDebit] = useState<StatementRow>();
+  const [target, setTarget] = useState<{ index: number }>();
   const { account, token, opening, closing, credits, debits, difference, reconciled, unrecorded, gaps, hidden } =
     statement;
   const { reconciledUpTo, differences = [] } = statement;
@@ -102,6 +120,16 @@ function Report({ query, statement, reload }: Shown & { reload(): Promise<void> 
           {can.administer
             ? 'Freeze the account unless you know the cause. If you do, choose Acknowledge beside the debit.'
             : 'Tell an administrator.'}
+          <div class="links">
+            {rows
+              .flatMap((row, index) => (isOpenDebit(row) ? { row, index } : []))
+              .slice(0, MAX_LINKED_DEBITS)
+              .map(({ row, index }) => (
+                <Button key={index} kind="link" onClick={() => setTarget({ index })}>
+                  Show {text(row.amount)} of {timeText(row.time)}
+                </Button>
+              ))}
+          </div>
         </Notice>
       )}
       <section class="card stack">
@@ -137,6 +165,7 @@ function Report({ query, statement, reload }: Shown & { reload(): Promise<void> 
         what="entries in this period"
         columns={entryColumns(text, can.administer ? setDebit : undefined)}
         rows={rows}
+        target={target}
       />
       {debit && <Acknowledge {...{ statement, debit, rows, text, reload }} onClose={() => setDebit(undefined)} />}
       <small>
@@ -159,7 +188,7 @@ function entryColumns(
     Reference: (row) => (
       <>
         <Reference {...row} />
-        {notesOf(row).map((note) => (
+        {notesOf(row, timeText).map((note) => (
           <small key={note}>
             <Text of={note} />
           </small>
@@ -203,7 +232,7 @@ function Download({ query, statement }: Shown): VNode {
     const csv = await api.csv('/v1/statement', { query: { ...query, format: 'csv', timeZone } });
     const { since, until } = periodOf(statement);
     const days = [since, new Date(Date.parse(until) - 1).toISOString()].map((time) =>
-      zonedTime(time, timeZone).slice(0, 10),
+      zonedTimes(timeZone)(time).slice(0, 10),
     );
     saveCsv(`statement-${statement.account}-${days.join('-to-')}.csv`, csv);
   };
