@@ -282,6 +282,7 @@ const rows: Row[] = [
   ['userDeleted', credentials.userDeleted(), -32001, 403, 403, 'user_deleted', false],
   ['notEnrolled', credentials.notEnrolled(), -32001, 403, 403, 'user_not_enrolled', false],
   ['invitationInvalid', credentials.invitationInvalid(), -32001, 401, 401, 'invitation_invalid', false],
+  ['alreadyRedeemed', credentials.alreadyRedeemed(), -32001, 401, 401, 'invitation_invalid', false],
   ['wrongPin', credentials.wrongPin(cause), -32001, 401, 401, 'wrong_pin', false],
   [
     'conflict',

@@ -54,6 +54,7 @@ export class Vault {
       bootstrap: (input) => this.#bootstrap(input),
       'verify-administrator': ({ proof }) =>
         this.#opener.with(proof, [], (opened) => ({ keyVersion: requireAdministrator(opened, proof) })),
+      'verify-user': ({ proof }) => this.#opener.with(proof, [], () => ({})),
       'verify-pin': (input) => this.#verifyPin(input),
       invite: (input) => this.#invite(input),
       redeem: (input) => this.#redeem(input),

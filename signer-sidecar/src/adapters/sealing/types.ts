@@ -99,6 +99,7 @@ export interface CredentialRequests {
   };
   /** Verifies an administrator's proof without a login, so that it works while the token refuses the stored PIN. */
   'verify-administrator': { proof: OpenProof };
+  'verify-user': { proof: OpenProof };
   /** Verifies a PIN without ending a login that was made with another one. */
   'verify-pin': { pin: string };
   invite: { proof: OpenProof; invitee: UserRef; expiresAt: number };
@@ -126,6 +127,7 @@ export interface CredentialResults {
   };
   bootstrap: { credential: CredentialRow; wrap: WrapRow };
   'verify-administrator': { keyVersion: number };
+  'verify-user': Record<string, never>;
   'verify-pin': Record<string, never>;
   invite: { code: string; invitation: InvitationRow };
   redeem: { wrap: WrapRow };

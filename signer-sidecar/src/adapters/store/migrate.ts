@@ -51,6 +51,7 @@ import { sql as stops } from './migrations/0051-stops.ts';
 import { sql as heldTransactions } from './migrations/0052-held-transactions.ts';
 import { sql as payeeSpans, step as splitVersions } from './migrations/0053-payee-spans.ts';
 import { sql as carriedTotals } from './migrations/0054-carried-totals.ts';
+import { sql as redeemedCodes } from './migrations/0055-redeemed-codes.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -118,6 +119,7 @@ const migrations: Migration[] = [
   { version: 52, name: 'held-transactions', sql: heldTransactions },
   { version: 53, name: 'payee-spans', sql: payeeSpans, step: splitVersions },
   { version: 54, name: 'carried-totals', sql: carriedTotals },
+  { version: 55, name: 'redeemed-codes', sql: redeemedCodes },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

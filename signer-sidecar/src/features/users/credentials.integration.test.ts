@@ -418,7 +418,9 @@ describe.each(kinds)('credentials in $name', ({ open }) => {
       data: { reason: 'invitation_invalid' },
     });
     await enrol('dora');
-    await expect(sidecar.users.enrol(requester('dora'), code, PASSWORD)).rejects.toMatchObject({ httpStatus: 401 });
+    await expect(sidecar.users.enrol(requester('dora'), code, passwordOf('dora'))).rejects.toMatchObject({
+      httpStatus: 401,
+    });
     const late = await invite('dirk');
     await env.store.query('UPDATE invitations SET expires_ms = expires_ms - 600000 WHERE code_hash = $1', [
       secretHash('invitation', late),

@@ -78,6 +78,13 @@ export const invitationInvalid = (subject?: string) =>
     `Ask an administrator for a new invitation${subject ? ` for exactly your user ID, ${subject}, which can differ from the name that you sign in with` : ''}.`,
   );
 
+export const alreadyRedeemed = (): RpcError =>
+  unauthenticated(
+    'invitation_invalid',
+    'you have already redeemed this invitation, and your signing password is another one',
+    'Use the password that you set then. If you have lost it, ask an administrator for a new invitation.',
+  );
+
 export const wrongPin = (cause: unknown) =>
   unauthenticated(
     'wrong_pin',

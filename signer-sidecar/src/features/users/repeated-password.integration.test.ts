@@ -124,9 +124,51 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
     expect(await open(two, 'di', OLD)).toBe('opened');
   });
 
+  it('accepts a repeated redemption only from its user and with its password, and changes nothing', async () => {
+    const { id, code } = await enrol('flo');
+    await enrol('gus');
+    const session = await one.sessions.open(requester('flo'), RIGHT);
+    expect(await two.users.enrol(requester('flo'), code, RIGHT)).toMatchObject({ user: { id }, state: 'active' });
+    expect(await two.sessions.list(requester('flo'), false)).toMatchObject([{ id: session.id }]);
+    const refusals = [
+      await outcome(two.users.enrol(requester('flo'), code, OLD)),
+      await outcome(two.users.enrol(requester('flo'), randomSecret(), RIGHT)),
+      await outcome(two.users.enrol(requester('gus'), code, RIGHT)),
+    ];
+    await one.users.setState(requester('admin'), id, 'disable', false);
+    refusals.push(await outcome(two.users.enrol(requester('flo'), code, RIGHT)));
+    expect(refusals).toEqual(Array(4).fill('invitation_invalid'));
+  });
+
+  it('accepts a repeated password change', async () => {
+    await enrol('hal', OLD);
+    for (const at of [one, two, two]) await at.users.changePassword(requester('hal'), OLD, RIGHT);
+    expect([await open(one, 'hal', OLD), await open(one, 'hal', RIGHT)]).toEqual([WRONG, 'opened']);
+  });
+
+  it.each(['change', 'redemption'])('counts the new password of a repeated %s as a guess', async (kind) => {
+    const { code } = await enrol(kind);
+    const guess = (password: string) =>
+      outcome(
+        kind === 'change'
+          ? one.users.changePassword(requester(kind), OLD, password)
+          : one.users.enrol(requester(kind), code, password),
+      );
+    for (let count = 0; count < defaultThrottle.free.user; count += 1) await guess(`guess ${count}`);
+    expect(await guess(RIGHT)).toBe(BLOCKED);
+  });
+
+  it('tells the first administrator who repeats the bootstrap that it is done', async () => {
+    const refusalOf = (subject: string) =>
+      two.users.bootstrap(requester(subject), TEST_PIN, RIGHT).catch((error: RpcError) => error.data);
+    const reason = 'has_administrator';
+    expect(await refusalOf('admin')).toMatchObject({ reason, action: expect.not.stringContaining('invitation') });
+    expect(await refusalOf('second')).toMatchObject({ reason, action: expect.stringContaining('invitation') });
+  });
+
   it('throttles guessed invitation codes, but not repeats of a used code', async () => {
     const { code } = await enrol('ed');
-    const redeem = (tried: string) => outcome(two.users.enrol(requester('ed'), tried, RIGHT));
+    const redeem = (tried: string) => outcome(two.users.enrol(requester('ed'), tried, OLD));
     for (let round = 0; round < 10; round += 1) expect(await redeem(code)).toBe('invitation_invalid');
     expect(await open(one, 'ed', RIGHT)).toBe('opened');
     for (let guess = 0; guess < defaultThrottle.free.user; guess += 1) await redeem(randomSecret());

@@ -184,14 +184,35 @@ export async function replaceWrap(queries: Queries, userId: string, salt: string
   return replaced.length > 0;
 }
 
-export async function putWrap(queries: CheckedQueries, userId: string, wrap: WrapRow): Promise<void> {
+/** @param codeHash the invitation that the user has redeemed. Absent for the first administrator. */
+export async function putWrap(
+  queries: CheckedQueries,
+  userId: string,
+  wrap: WrapRow,
+  codeHash?: string,
+): Promise<void> {
   await queries.query(
-    `INSERT INTO wrapped_keys (user_id, key_version, version, kdf, iterations, salt, sealed)
-     VALUES ($1, $2, $3, 'pbkdf2-sha256', $4, $5, $6)
+    `INSERT INTO wrapped_keys (user_id, key_version, version, kdf, iterations, salt, sealed, code_hash)
+     VALUES ($1, $2, $3, 'pbkdf2-sha256', $4, $5, $6, $7)
      ON CONFLICT (user_id) DO UPDATE SET key_version = excluded.key_version, version = excluded.version,
-       iterations = excluded.iterations, salt = excluded.salt, sealed = excluded.sealed, changed_at = now()`,
-    [userId, wrap.keyVersion, wrap.version, wrap.iterations, wrap.salt, wrap.sealed],
+       iterations = excluded.iterations, salt = excluded.salt, sealed = excluded.sealed, code_hash = $7, changed_at = now()`,
+    [userId, wrap.keyVersion, wrap.version, wrap.iterations, wrap.salt, wrap.sealed, codeHash ?? null],
   );
+}
+
+/** Whether an active user's latest enrollment was with this invitation. */
+export async function hasRedeemed(
+  queries: Queries,
+  organization: string,
+  { issuer, subject }: AuditActor,
+  codeHash: string,
+): Promise<boolean> {
+  const rows = await queries.query(
+    `SELECT 1 FROM users u JOIN wrapped_keys w ON w.user_id = u.id
+     WHERE u.organization = $1 AND u.issuer = $2 AND u.subject = $3 AND u.state = 'active' AND w.code_hash = $4`,
+    [organization, issuer, subject, codeHash],
+  );
+  return rows.length > 0;
 }
 
 declare const allowed: unique symbol;

@@ -3,13 +3,22 @@ import { secretHash } from '../../adapters/sealing/sealing.ts';
 import { CredentialError, type UserRef, type UserRole } from '../../adapters/sealing/types.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
+import { RpcError } from '../../base/errors.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import type { Access } from './access.ts';
 import { type Bootstrap, bootstrapReader } from './bootstraps.ts';
 import { putName } from './names.ts';
 import type { Organization, Requester } from './organization.ts';
 import { type PinStatus, pinStatusOf } from './pin.ts';
-import { conflict, invitationInvalid, noSuchUser, notAdministrator, sessionInvalid, userDisabled } from './refusals.ts';
+import {
+  alreadyRedeemed,
+  conflict,
+  invitationInvalid,
+  noSuchUser,
+  notAdministrator,
+  sessionInvalid,
+  userDisabled,
+} from './refusals.ts';
 import {
   activeAdministrators,
   allowCredential,
@@ -17,6 +26,7 @@ import {
   dropPending,
   findInvitation,
   findUser,
+  hasRedeemed,
   insertUser,
   keepDisabled,
   listUsers,
@@ -78,7 +88,7 @@ export class Users {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
       const { store, name } = organization;
-      await this.#assertNoAdministrator();
+      await this.#assertNoAdministrator(requester);
       // Before the PIN is tried on the token.
       await organization.checkedTransaction(requester, async () => undefined);
       const [row] = await store.query<{ key_version: number }>(
@@ -121,9 +131,12 @@ export class Users {
     });
   }
 
-  async #assertNoAdministrator(): Promise<void> {
+  async #assertNoAdministrator({ identity }: Requester): Promise<void> {
     const { store, name } = this.#organization;
-    if ((await activeAdministrators(store, name)).length > 0) throw alreadyInitialized();
+    const administrators = await activeAdministrators(store, name);
+    if (administrators.length === 0) return;
+    const caller = await findUser(store, name, identity);
+    throw caller && administrators.includes(caller.user.id) ? alreadyAdministrator() : alreadyInitialized();
   }
 
   /**
@@ -163,15 +176,20 @@ export class Users {
     });
   }
 
-  /** @throws RpcError invitation_invalid */
+  /**
+   * A repetition with the same code and password succeeds and changes nothing, because the first response may be lost.
+   * @throws RpcError invitation_invalid
+   */
   enrol(requester: Requester, code: string, password: string): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
       const { identity, remoteAddress: address, method, rules } = requester;
       const { issuer, subject } = identity;
       const attempt = { issuer, subject, address };
-      await organization.countAttempt(attempt);
       const codeHash = secretHash('invitation', code);
+      if (await hasRedeemed(organization.store, organization.name, identity, codeHash))
+        return this.#confirmEnrolment(requester, password);
+      await organization.countAttempt(attempt);
       const found = await findInvitation(organization.store, organization.name, codeHash);
       const isInvitee = found?.user.issuer === issuer && found.user.subject === subject && found.state !== 'disabled';
       if (found === undefined || !isInvitee) {
@@ -199,7 +217,7 @@ export class Users {
         }
         // Do not demote the last administrator: recovery needs the PIN, which may be unknown.
         if (user.role !== 'administrator') await this.#assertNotLast(queries, user.id);
-        await putWrap(queries, user.id, wrap);
+        await putWrap(queries, user.id, wrap, codeHash);
         await deleteSessions(queries, 'user_id', user.id);
         await setUser(queries, user.id, user.role, 'active');
         await record(organization.entry({ identity, method, rules }, 'enrol', { role: user.role }));
@@ -211,8 +229,31 @@ export class Users {
     });
   }
 
-  /** @throws RpcError wrong_password */
+  async #confirmEnrolment(requester: Requester, password: string): Promise<UserRecord> {
+    const organization = this.#organization;
+    const { id } = await organization
+      .withPassword(requester, password, async (proof) => {
+        if (proof.kind !== 'password') throw sessionInvalid();
+        await organization.requestHsm({ op: 'verify-user', proof });
+        return proof.user;
+      })
+      .catch((error: unknown) => Promise.reject(isWrongPassword(error) ? alreadyRedeemed() : error));
+    return this.#user(id);
+  }
+
+  /**
+   * Also succeeds if `newPassword` is the current one, because the response to an earlier request may be lost. That is a
+   * second guess, and is counted as one.
+   * @throws RpcError wrong_password
+   */
   changePassword(requester: Requester, password: string, newPassword: string): Promise<void> {
+    return this.#replacePassword(requester, password, newPassword).catch((error: unknown) => {
+      if (!isWrongPassword(error) || password === newPassword) throw error;
+      return this.#replacePassword(requester, newPassword, newPassword);
+    });
+  }
+
+  #replacePassword(requester: Requester, password: string, newPassword: string): Promise<void> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
       const user = await organization.withPassword(requester, password, async (proof) => {
@@ -314,11 +355,21 @@ export class Users {
   }
 }
 
+const isWrongPassword = (error: unknown): boolean =>
+  error instanceof RpcError && error.data.reason === 'wrong_password';
+
 const changedMeanwhile = () =>
   conflict(
     'password_changed',
     'the password has just been changed by another request',
     'Retry with the current password.',
+  );
+
+const alreadyAdministrator = (): RpcError =>
+  conflict(
+    'has_administrator',
+    'you are already an administrator of the organization',
+    'Continue the setup with the signing password that you set.',
   );
 
 const alreadyInitialized = () =>
