@@ -39,6 +39,7 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
     return treasury.declare([
       { name: 'payments', roles: ['payer'], tokens: [...rules].map(([address, rule]) => ({ address, ...rule })) },
       { name: 'calls', users: [{ subject: 'adele' }] },
+      { name: 'approved', roles: ['caller'], selectors: ['ping()'], callApproval: { roles: ['approver'] } },
     ]);
   }
   const get = async (user: User, path: string, options?: CallOptions) =>
@@ -229,6 +230,31 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
     const scopes = 'rpc://*_* audit:read ledger:read payments:read signer:*';
     expect((await get('dave', `${path}&all=true`, { scopes })).status).toBe(403);
   });
+
+  test.each(['payment', 'call'])(
+    'shows the transaction of a %s to exactly those who may read its request',
+    async (kind) => {
+      token = tokens.oneVote;
+      const call = { to: token, signature: 'ping()' };
+      const approvalId =
+        kind === 'call'
+          ? (await treasury.call('alice', '/v1/calls', call, { roles: ['caller'] })).body.id
+          : await request();
+      const callHash = (await get('carol', `approvals/${approvalId}`)).call?.hash;
+      const { id } = (await treasury.call('carol', `/v1/approvals/${approvalId}/approve`, { callHash, wait: 0 })).body;
+      const readers: CallOptions[] = [{}, ACCOUNTANT];
+      for (const options of readers)
+        expect(await get('dave', `transactions/${id}`, options)).toMatchObject({
+          id,
+          approvalId,
+          from: treasury.account,
+        });
+      for (const options of [{ roles: [] }, BOARD, { subject: 'stranger' }]) {
+        expect((await get('dave', `approvals/${approvalId}`, options)).id).toBeUndefined();
+        expect((await get('dave', `transactions/${id}`, options)).status).toBe(404);
+      }
+    },
+  );
 
   test("finds an approver's request behind more than a page of hidden ones", async () => {
     const id = await request();

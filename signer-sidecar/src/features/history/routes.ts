@@ -11,6 +11,7 @@ import { type RestRequest, type RestResponse, type RestRoute, route } from '../.
 import { address, isAdministrator, nextPage, pageQuery, unknownCursor, userSchema } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE, PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { namedAccount } from '../accounts/accounts.ts';
+import type { AccessByRequest } from '../approvals/outcome-access.ts';
 import { recipientText } from '../payees/names.ts';
 import { loadHistory, payeeFields } from '../payees/past.ts';
 import {
@@ -174,14 +175,14 @@ const listResponse = z
   })
   .meta({ id: 'Transactions' });
 
-export function transactionRoutes(context: HistoryContext): RestRoute[] {
+export function transactionRoutes(context: HistoryContext, byRequest: AccessByRequest): RestRoute[] {
   return [
     route({
       method: 'GET',
       path: '/v1/transactions/{id}',
       scope: 'rpc://eth_getTransactionByHash',
       readerScope: PAYMENTS_SCOPE,
-      summary: `Returns a transaction that the caller sent or approved, by id or hash. An administrator with the scope ${ADMIN_SCOPE} can get any user's transaction.`,
+      summary: `Returns a transaction that the caller sent, or whose approval request they may read, by id or hash. An administrator with the scope ${ADMIN_SCOPE} can get any user's transaction.`,
       params: z.object({ id: z.string().meta({ description: "The transaction's id or hash." }) }),
       responses: {
         200: {
@@ -189,7 +190,7 @@ export function transactionRoutes(context: HistoryContext): RestRoute[] {
           body: z.union([transactionResponse, restrictedSchema]),
         },
       },
-      handle: (request) => getTransaction(context, request).catch(throwDatabaseError),
+      handle: (request) => getTransaction(context, byRequest, request).catch(throwDatabaseError),
     }),
     route({
       method: 'GET',
@@ -204,11 +205,17 @@ export function transactionRoutes(context: HistoryContext): RestRoute[] {
   ];
 }
 
-async function getTransaction(context: HistoryContext, { params, caller }: RestRequest): Promise<RestResponse> {
+async function getTransaction(
+  context: HistoryContext,
+  byRequest: AccessByRequest,
+  { params, caller }: RestRequest,
+): Promise<RestResponse> {
   const found = await transactionById(context.store, params.id!);
+  if (found === undefined) throw noSuchTransaction();
+  const own = transactionAccess(context, caller, found, params.id!);
+  const access = own === 'full' ? [own] : [own, await byRequest(caller, found)];
   // Another user's transaction is indistinguishable from one that does not exist.
-  const access = found === undefined ? 'none' : transactionAccess(context, caller, found, params.id!);
-  if (found === undefined || access === 'none') throw noSuchTransaction();
+  if (access.every((each) => each === 'none')) throw noSuchTransaction();
   const { store, state } = context;
   let transaction = found;
   if (transaction.private && transaction.state === 'mined') {
@@ -216,7 +223,7 @@ async function getTransaction(context: HistoryContext, { params, caller }: RestR
     if (unchecked.length > 0) throw privateStateUnavailable(unchecked[0]!.tessera, cause);
     transaction = (await transactionById(store, transaction.id))!;
   }
-  if (access === 'state') {
+  if (!access.includes('full')) {
     return { status: 200, body: await restrictedTransaction(context, transaction) };
   }
   const [response] = await responsesOf(context, [await withRevert(context, transaction)]);

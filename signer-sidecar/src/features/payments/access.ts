@@ -48,13 +48,15 @@ export function mayLearnState(
   return keys.some((key) => policies === undefined || (snapshot !== undefined && mayUseAccount(snapshot, caller, key)));
 }
 
+export type TransactionAccess = 'full' | 'state' | 'none';
+
 /** @param requested the id or hash in the request. A hash is public, so it never reveals another user's payment. */
 export function transactionAccess(
   context: ViewContext,
   caller: Caller,
   { id, from, user, approvers = [], token, amount, reference }: TransactionView,
   requested: string,
-): 'full' | 'state' | 'none' {
+): TransactionAccess {
   const { identity } = caller;
   const isParty = [user, ...approvers].some((party) => isSameUser(party, identity));
   if (isParty && identity.scopes.allows('eth_getTransactionByHash')) return 'full';

@@ -1,6 +1,7 @@
 import type { Caller } from '../../base/caller.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { accountRoutes } from '../../features/accounts/routes.ts';
+import { accessByRequest } from '../../features/approvals/outcome-access.ts';
 import { approvalRoutes } from '../../features/approvals/routes.ts';
 import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import { auditRoutes } from '../../features/audit/routes.ts';
@@ -90,7 +91,7 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     named(settlementRoutes(context)),
     statementRoutes(context),
     ticketRoutes(tickets),
-    named(transactionRoutes(context)),
+    named(transactionRoutes(context, accessByRequest(context, users !== undefined))),
     named(byConfirmedRules(transferRoutes(context))),
   ].flatMap((feature) => feature.map((route) => quorum?.protect(route) ?? withoutQuorum(route)));
   routes.push(namingUsers(context, callerRoute(store, organization, routes)));
