@@ -7,6 +7,7 @@ import type {
 } from '@quorum-operator/common/contracts/payment-file.ts';
 import { withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import { payeeLabel } from '@quorum-operator/common/formats/former-payee.ts';
+import { linesText } from '@quorum-operator/common/formats/line-ranges.ts';
 import { printable } from '../base/printable.ts';
 import { ACCEPTED } from './amounts.ts';
 import { type Columns, renderList } from './rows.ts';
@@ -25,16 +26,10 @@ export function renderProblems(label: 'Error' | 'Warning' | 'Doubt', problems: r
     .map((same) => {
       const { column, message, action, accepted } = same[0]!;
       const lines = same.flatMap(({ line }) => line ?? []);
-      const where = `${lines.length === 1 ? 'line' : 'lines'} ${ranges(lines)}${column ? `, column ${column}` : ''}: `;
+      const where = `${linesText(lines)}${column ? `, column ${column}` : ''}: `;
       return `${accepted ? ACCEPTED : label}: ${printable(`${lines.length > 0 ? where : ''}${message}${action ? `. ${action}` : ''}`)}\n`;
     })
     .join('');
-}
-
-/** Writes ascending numbers as in "2-5, 9". */
-function ranges(lines: readonly number[]): string {
-  const runs = [...Map.groupBy(lines, (line, at) => line - at).values()];
-  return runs.map((run) => (run.length > 2 ? `${run[0]}-${run.at(-1)}` : run.join(', '))).join(', ');
 }
 
 export function renderRows(rows: readonly Row[] = []): string {
@@ -65,11 +60,20 @@ function approvalText({ approval }: PaymentFile): string {
   return printable(`The file has ${approvals} of ${count} approvals by users with the role ${roles.join(' or ')}.`);
 }
 
+/** Says what has become of a file that was sent before. */
+function renderRepetition(file: PaymentFile): string {
+  if (countOf(file, 'paid') === file.count) return 'This file is already paid.\n';
+  if (file.approval?.id === undefined) return '';
+  const state = file.state === 'needs_approval' ? 'already waits for approval' : 'is already approved';
+  return `This file ${state}: kubectl quorum approvals show ${printable(file.approval.id)}\n`;
+}
+
 /** Describes a checked file before it is paid. */
 export function renderSummary(file: PaymentFile): string {
   const { count, signed, account, totals, unpaid, approval } = file;
   const head = `${rowsText(count)} from account ${printable(account)}${signed > 0 ? `, of which ${signed} will not be sent again` : ''}.\n`;
   return (
+    renderRepetition(file) +
     head +
     renderTotals('Total', totals) +
     (signed > 0 ? renderTotals('Left to pay', unpaid) : '') +

@@ -82,7 +82,8 @@ export async function payFile(
     return verdict === 'allowed' ? 0 : EXIT.awaiting_approval;
   }
   process.stderr.write(renderSummary(checked));
-  if (checked.unpaid.length > 0 && !values.yes) await confirm('pay this file', 'this run paid nothing');
+  const isWaiting = checked.state === 'needs_approval' && checked.approval?.id !== undefined;
+  if (checked.unpaid.length > 0 && !isWaiting && !values.yes) await confirm('pay this file', 'this run paid nothing');
   return reportFile(
     withProof(values, (proof) =>
       followFile(

@@ -181,7 +181,11 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
       expect(brief(await send(changed))).toContain('1 reference reference_conflict');
     }
     expect((await send(rows, { sendReference: true })).reason).toBe('file_refused');
-    expect((await send(rows, {}, 'bob')).reason).toBe('file_refused');
+    expect((await send(rows, {}, 'bob')).errors).toMatchObject([{ reason: 'reference_conflict', approvalId: id }]);
+    const ofBob = await treasury.call('bob', `/v1/approvals/${id}`, undefined, { roles: ['payer'] });
+    expect(ofBob.body).toMatchObject({ id, state: 'pending', restricted: true });
+    const part = await send([...rowsOf([1]), ...rows], { dryRun: true });
+    expect(part.errors).toMatchObject([{ line: 2, approvalId: id, message: expect.stringContaining('lines 2-4') }]);
     const others = rowsOf([200]);
     const { run } = await send(others, { dryRun: true });
     expect((await send(others, { run: `${run}.${id}` })).reason).toBe('not_found');
@@ -203,6 +207,20 @@ describe.skipIf(!postgresBinaries())(`payment files on ${CHAIN} (Postgres)`, { t
     });
     await expectPaid(rows.slice(0, 2));
     await expectPaid(rows.slice(2), other);
+  });
+
+  test('says first that a repeated file waits or is paid, and shows its payments to an approver who did not vote', async () => {
+    await declare(approvalAbove(1));
+    const rows = rowsOf([2, 3]);
+    const { id } = (await send(rows)).approval;
+    const waiting = await payFile(rows);
+    expect(waiting.stderr).toContain(`already waits for approval: kubectl quorum approvals show ${id}`);
+    expect(JSON.parse((await payFile(rows, '-o', 'json')).stdout).approval.id).toBe(id);
+    const paid = await approve('carol', id);
+    expect((await payFile(rows)).stderr).toContain('This file is already paid');
+    const { body } = await treasury.call('dave', `/v1/transactions/${paid.rows[1]!.transactionId}`);
+    expect(body).toMatchObject({ amount: units(3), approvalId: id, outcome: 'moved' });
+    await expectPaid(rows);
   });
 
   test('tries a row that moved nothing again only in a new run', async () => {

@@ -156,8 +156,8 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         if (readsAllPayments(caller) || mayView(approval, participantOf(caller))) {
           return { status: 200, body: await approvalView(context, approval) };
         }
-        // An erased request may have had a reference.
-        const held = approval.kind === 'erased' ? { ...approval, reference: '' } : approval;
+        // A file's rows have references, and an erased request may have had one.
+        const held = approval.kind === 'file' || approval.kind === 'erased' ? { ...approval, reference: '' } : approval;
         if (!mayLearnState(context, caller, held)) throw noSuchApproval();
         const { id, state, transaction } = approval;
         return { status: 200, body: { id, state, transactionId: transaction?.id, restricted: true } };

@@ -3,10 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { canonicalJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
+import { linesText } from '@quorum-operator/common/formats/line-ranges.ts';
 import type { Caller } from '../../base/caller.ts';
 import { noSuchApproval, tooManyApprovals } from '../../base/errors.ts';
-import { quoted } from '../../base/file-problems.ts';
 import { isSameUser } from '../../base/identity.ts';
+import { shortened } from '../../base/schema-issues.ts';
 import type { FileApproval } from '../approvals/approval.ts';
 import { insertFile, rowsOfRequest } from '../approvals/file-rows.ts';
 import { approvalEntry, MAX_PENDING_PER_USER, participantOf } from '../approvals/request.ts';
@@ -122,14 +123,22 @@ export async function coverageOf(
   const { held = [], free = [] } = Object.groupBy(unpaid, ({ reference }) =>
     holders.has(reference) ? 'held' : 'free',
   );
-  const errors = held.map(({ line, reference }) => ({
-    line,
+  const byRequest = Map.groupBy(held, ({ reference }) => holders.get(reference)!);
+  return { rows: free, errors: [...byRequest].map(([holder, rows]) => alreadyWaiting(file, holder, rows)) };
+}
+
+/** Returns one error for all rows whose references a pending request has. */
+function alreadyWaiting(file: ParsedFile, approvalId: string, rows: readonly FileRow[]): FileProblem {
+  const lines = rows.map(({ line }) => line);
+  const which = rows.length === file.rows.length ? 'this file' : shortened(linesText(lines), 200);
+  return {
+    line: lines[0],
     column: 'reference',
     reason: 'reference_conflict',
-    message: `${quoted(reference)} belongs to the pending approval request ${holders.get(reference)}, which has other rows or options, or another requester`,
-    action: 'Have that request approved, rejected or withdrawn, and run the file again.',
-  }));
-  return { rows: free, errors };
+    approvalId,
+    message: `the references of ${which} already wait for approval, in a request of another user or with other rows or options`,
+    action: `Wait for that request, or have it withdrawn and send the file again. To see it, run \`kubectl quorum approvals show ${approvalId}\`.`,
+  };
 }
 
 function hasSameOptions(
