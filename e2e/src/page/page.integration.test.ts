@@ -393,7 +393,7 @@ describe.skipIf(CHROMIUM === undefined)('the page in Chromium', () => {
     await tab.sees(MOVED);
     await tab.page.route('**/v1/sessions/*', (route) => route.abort());
     await tab.press('Sign out');
-    await tab.sees('could not be ended', 'This page cannot sign it out');
+    await tab.sees('may still be open', 'This page cannot sign it out');
     await tab.audit('signed-out-partly');
     const next = await tab.another(bank.url);
     await next.press('Sign in');

@@ -85,7 +85,7 @@ describe.skipIf(CHROMIUM === undefined)('payees on the page', () => {
     await tab.sees('1 new payee', MARKUP, checksummed(MARKUP));
     await tab.loseResponse('/v1/payee-proposals');
     await tab.pressAndSign('Send proposal');
-    await tab.sees('not recorded twice');
+    await tab.sees('may have been sent');
     await tab.press('Send proposal');
     await tab.sees('Not in effect yet');
     await tab.audit('payee-sent');

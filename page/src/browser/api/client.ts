@@ -1,5 +1,6 @@
 /** The REST client. It repeats a request only if the gateway refused its token or session, and so did not execute it. */
-import { CancelledError, GatewayError, NoResponseError, problemOf } from './errors.ts';
+import { PAGE_WRITES, type PageWrite } from '@quorum-operator/common/contracts/page-writes.ts';
+import { CancelledError, GatewayError, NoResponseError, OutcomeUnknownError, problemOf } from './errors.ts';
 import type { InputOf, Method, PathOf, ResultOf } from './types.ts';
 
 const TIMEOUT_MS = 90_000;
@@ -44,7 +45,12 @@ function noResponse(): never {
   throw new NoResponseError();
 }
 
+const isWrite = (method: Method, { body }: Input): boolean =>
+  method !== 'get' && (body as { dryRun?: boolean } | undefined)?.dryRun !== true;
+
 export class Api {
+  /** Called with 1 when a write is sent, and with -1 when its response has arrived or is lost. */
+  onWrite: ((change: 1 | -1) => void) | undefined;
   readonly #token: Secret | undefined;
   readonly #session: Secret | undefined;
   readonly #isSignedOut: (() => boolean) | undefined;
@@ -61,8 +67,14 @@ export class Api {
     path: P,
     input?: InputOf<M, P> & Options,
   ): Promise<ResultOf<M, P>> {
-    const response = await this.#send(method, path, (input ?? {}) as Input);
-    return response.status === 204 ? (undefined as never) : response.json().catch(noResponse);
+    const given = (input ?? {}) as Input;
+    try {
+      const response = await this.#send(method, path, given);
+      return response.status === 204 ? (undefined as never) : await response.json().catch(noResponse);
+    } catch (error) {
+      const effect = isWrite(method, given) && PAGE_WRITES[`${method} ${path}` as PageWrite];
+      throw effect && error instanceof NoResponseError ? new OutcomeUnknownError(effect) : error;
+    }
   }
 
   async csv<P extends PathOf<'get'>>(path: P, input: InputOf<'get', P>): Promise<Blob> {
@@ -80,11 +92,11 @@ export class Api {
     const token = await this.#token?.get();
     // A tab that the browser had suspended may not have heard of the sign-out.
     if (this.#isSignedOut?.()) throw new CancelledError();
+    const report = isWrite(method, input) ? this.onWrite : undefined;
+    const credentials = { authorization: token && `Bearer ${token}`, 'quorum-session': session };
     try {
-      return await exchange(method, path, input, {
-        authorization: token && `Bearer ${token}`,
-        'quorum-session': session,
-      });
+      report?.(1);
+      return await exchange(method, path, input, credentials).finally(() => report?.(-1));
     } catch (error) {
       const reason = problemOf(error)?.reason ?? '';
       if (input.once || renewed.includes(reason)) throw error;

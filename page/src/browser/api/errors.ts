@@ -16,6 +16,15 @@ export class NoResponseError extends Error {
   override message = 'The gateway did not respond. Check your connection.';
 }
 
+/** A lost response to a request that writes. */
+export class OutcomeUnknownError extends NoResponseError {
+  /** @param effect what the request may have done, as a sentence */
+  constructor(effect: string) {
+    super();
+    this.message = `The gateway did not respond. ${effect} It is safe to try again.`;
+  }
+}
+
 /** The user closed the password dialog, or signed out. */
 export class CancelledError extends Error {}
 

@@ -1,3 +1,4 @@
+import type { PageWrite } from '@quorum-operator/common/contracts/page-writes.ts';
 // `npm run check` generates this file from the OpenAPI document.
 import type { components, paths } from '../../../dist/openapi.ts';
 
@@ -6,7 +7,11 @@ export type Schemas = components['schemas'];
 type Json<T> = T extends { content: { 'application/json': infer Body } } ? Body : never;
 
 export type Method = 'get' | 'post' | 'delete';
-export type PathOf<M extends Method> = { [P in keyof paths]: paths[P][M] extends object ? P : never }[keyof paths];
+
+/** A path that writes must be listed in `PAGE_WRITES`. */
+export type PathOf<M extends Method> = {
+  [P in keyof paths]: paths[P][M] extends object ? (`${M} ${P}` extends PageWrite | `get ${P}` ? P : never) : never;
+}[keyof paths];
 
 export type ResultOf<M extends Method, P extends keyof paths> = paths[P][M] extends { responses: infer Responses }
   ? Json<Responses[keyof Responses]>

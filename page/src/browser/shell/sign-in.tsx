@@ -78,8 +78,8 @@ function SignedOut({ provider }: { provider: IdentityProvider }): VNode | null {
     <>
       <Notice tone="good" title="You are signed out in every tab" />
       {expiry && (
-        <Notice tone="warn" title="A signing session could not be ended">
-          This browser has forgotten it, and it expires on <Time of={expiry} />.
+        <Notice tone="warn" title="A signing session may still be open">
+          The gateway did not confirm its end. This browser has forgotten it, and it expires on <Time of={expiry} />.
         </Notice>
       )}
       {state !== 'ended' && (

@@ -59,7 +59,11 @@ export function Form({
         >
           {busy ? 'Please wait…' : submit}
         </button>
-        {onCancel && <Button onClick={onCancel}>{dismiss}</Button>}
+        {onCancel && (
+          <Button busy={busy} onClick={onCancel}>
+            {dismiss}
+          </Button>
+        )}
       </div>
     </form>
   );

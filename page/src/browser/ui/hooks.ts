@@ -1,4 +1,5 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { createContext } from 'preact';
+import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { CancelledError } from '../api/errors.ts';
 
 export interface Loading<T> {
@@ -47,13 +48,18 @@ export interface Action {
   run(work: () => Promise<unknown>): Promise<void>;
 }
 
+/** Counts the running actions in a dialog, which stays open to show their outcome. */
+export const DialogActions = createContext<{ current: number }>({ current: 0 });
+
 export function useAction(): Action {
   const [state, setState] = useState<Omit<Action, 'run'>>({ busy: false });
   // State changes only with the next render, which can come after a second click.
   const running = useRef(false);
+  const inDialog = useContext(DialogActions);
   const run: Action['run'] = async (work) => {
     if (running.current) return;
     running.current = true;
+    inDialog.current += 1;
     setState({ busy: true });
     try {
       await work();
@@ -62,6 +68,7 @@ export function useAction(): Action {
       setState({ busy: false, error: error instanceof CancelledError ? undefined : error });
     }
     running.current = false;
+    inDialog.current -= 1;
   };
   return { ...state, run };
 }

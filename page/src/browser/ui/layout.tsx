@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { problemOf } from '../api/errors.ts';
-import { type Loading, useId } from './hooks.ts';
+import { OutcomeUnknownError, problemOf } from '../api/errors.ts';
+import { DialogActions, type Loading, useId } from './hooks.ts';
 import { pushView, useHeldView } from './navigation.ts';
 import { counted } from './text.tsx';
 import { adviceOf, sentences } from './wording.ts';
@@ -49,8 +49,9 @@ export function errorText(error: unknown): string {
 }
 
 export function Failure({ error, title }: { error: unknown; title?: string }): VNode | null {
+  const isUnknown = error instanceof OutcomeUnknownError;
   return error === undefined ? null : (
-    <Notice tone="bad" title={title}>
+    <Notice tone={isUnknown ? 'warn' : 'bad'} title={isUnknown ? 'Outcome unknown' : title}>
       {errorText(error)}
     </Notice>
   );
@@ -103,10 +104,12 @@ export function Facts({ of }: { of: Record<string, ComponentChildren> }): VNode 
   );
 }
 
-/** @param onClose called for the Escape key. Without it, the dialog stays open. */
+/** @param onClose called for the Escape key. Without it, or while an action in the dialog runs, the dialog stays open. */
 export function Dialog({ title, onClose, children }: Parent & { title: string; onClose?: () => void }): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
+  const actions = useRef(0);
+  const staysOpen = (): boolean => onClose === undefined || actions.current > 0;
   useHeldView(true);
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
@@ -114,10 +117,16 @@ export function Dialog({ title, onClose, children }: Parent & { title: string; o
     return () => queueMicrotask(() => opener?.focus());
   }, []);
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={onClose ?? (() => dialog.current?.showModal())}>
+    <dialog
+      ref={dialog}
+      aria-labelledby={id}
+      onCancel={(event) => staysOpen() && event.preventDefault()}
+      // A browser closes a dialog at the second Escape regardless.
+      onClose={() => (staysOpen() ? dialog.current?.showModal() : onClose?.())}
+    >
       <div class="stack">
         <h2 id={id}>{title}</h2>
-        {children}
+        <DialogActions.Provider value={actions}>{children}</DialogActions.Provider>
       </div>
     </dialog>
   );

@@ -1,8 +1,10 @@
 /** The problems, the progress and the result of a payment file. */
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { problemOf } from '../api/errors.ts';
+import { isInDoubt, problemOf } from '../api/errors.ts';
+import { type TabStore, tabStore } from '../api/tab-store.ts';
 import type { Schemas } from '../api/types.ts';
+import { useApp } from '../ui/app.ts';
 import { Button } from '../ui/form.tsx';
 import { useWindowEvent } from '../ui/hooks.ts';
 import { Dialog, Failure, Notice } from '../ui/layout.tsx';
@@ -59,33 +61,49 @@ export function FileResult({ state, count, signed, errors, unattended }: Payment
   );
 }
 
+/** Holds the name of a file whose run has begun and is not known to have ended. */
+export const openFile = ({ issuer, subject }: Schemas['Actor']): TabStore<string> => tabStore('file', issuer, subject);
+
+/** `unsent` also stands for a file whose requests were all refused. */
+type Outcome = 'unsent' | 'unknown' | PaymentFile;
+
 interface FileRun {
-  /** The last response. Absent after an error, because the rows may have changed since. */
-  readonly result: PaymentFile | undefined;
+  readonly outcome: Outcome;
   readonly dialog: VNode | undefined;
   /** Repeats a request while the file is being paid, or until the user stops. */
   drive(send: (last?: PaymentFile) => Promise<PaymentFile>): Promise<PaymentFile>;
 }
 
-export function useFileRun(): FileRun {
-  const [result, setResult] = useState<PaymentFile>();
+export function useFileRun(name: string): FileRun {
+  const store = openFile(useApp().me);
+  const [outcome, setOutcome] = useState<Outcome>('unsent');
   const [progress, setProgress] = useState<Partial<PaymentFile>>();
   const stopped = useRef(false);
   useWindowEvent('beforeunload', (event) => progress && event.preventDefault());
   const drive: FileRun['drive'] = async (send) => {
+    const earlierFile = store.read();
+    let last: PaymentFile | undefined;
     stopped.current = false;
-    setResult(undefined);
+    store.write(name);
+    setOutcome('unknown');
     setProgress({});
     try {
-      let last = await send();
+      last = await send();
       while (last.state === 'paying' && !last.unattended && !stopped.current) {
         setProgress(last);
         // A gateway that is shutting down responds at once.
         await new Promise((resolve) => setTimeout(resolve, 200));
         last = await send(last);
       }
-      setResult(last);
+      if (last.state !== 'paying' || last.unattended) store.clear();
+      setOutcome(last);
       return last;
+    } catch (error) {
+      if (isInDoubt(error)) throw error;
+      // A refused request signs nothing, so what was known before it still holds.
+      setOutcome(last ? { ...last, rows: undefined } : outcome);
+      if (!last) earlierFile === undefined ? store.clear() : store.write(earlierFile);
+      throw error;
     } finally {
       setProgress(undefined);
     }
@@ -105,5 +123,5 @@ export function useFileRun(): FileRun {
       </Button>
     </Dialog>
   );
-  return { result, dialog, drive };
+  return { outcome, dialog, drive };
 }

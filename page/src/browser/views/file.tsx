@@ -4,7 +4,6 @@ import type { DecimalMark } from '@quorum-operator/common/formats/decimal-mark.t
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { isOutdated, problemOf } from '../api/errors.ts';
-import { type TabStore, tabStore } from '../api/tab-store.ts';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { base64Of } from '../ui/files.ts';
@@ -14,7 +13,8 @@ import { Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
 import { amountOf, counted, Text } from '../ui/text.tsx';
 import { acceptingAfter } from './doubts.tsx';
-import { FileFailure, FileProblems, FileResult, type PaymentFile, useFileRun } from './file-parts.tsx';
+import { FileFailure, FileProblems, FileResult, openFile, type PaymentFile, useFileRun } from './file-parts.tsx';
+import { isUnderWay, RepeatedFile, WaitingRequests, waitingRequests } from './file-repeated.tsx';
 import { FileReview } from './file-review.tsx';
 import { PayeeOffer, unknownRecipients } from './payee-offer.tsx';
 import { SendReference, SourceFields, sourceOf, useAssets } from './source.tsx';
@@ -33,15 +33,13 @@ interface Checked {
   readonly refusal: unknown;
 }
 
-/** Holds the name of a file while it is being paid. */
-const openFile = ({ issuer, subject }: Schemas['Actor']): TabStore<string> => tabStore('file', issuer, subject);
-
 export function PayFile(): VNode {
   const app = useApp();
   const assets = useAssets();
   const [checked, setChecked] = useState<Checked>();
   const [errors, setErrors] = useState<Schemas['FileProblem'][]>();
   const interrupted = openFile(app.me).read();
+  const waiting = waitingRequests(errors);
   const check = async (fields: Fields, form: FormData): Promise<void> => {
     const file = form.get('file') as File;
     const body = {
@@ -70,11 +68,12 @@ export function PayFile(): VNode {
     <>
       {checked && <Confirmation key={checked.dryRun.run} {...checked} onBack={() => setChecked(undefined)} />}
       <div class="stack narrow" hidden={checked !== undefined}>
-        {!checked && <Heading title="Pay a file" />}
+        {!checked && <Heading key={waiting.length} title="Pay a file" />}
+        <WaitingRequests of={waiting} />
         {interrupted && (
           <Notice tone="warn" title="A file was interrupted">
-            Some rows of <Text of={interrupted} /> may be paid. Check the same file again to see which, and to pay the
-            rest.
+            <Text of={interrupted} /> may be paid in part, or wait for approval. Check the same file again to see its
+            state, and to pay the rest.
           </Notice>
         )}
         <Loaded from={assets} what="the tokens">
@@ -97,7 +96,7 @@ export function PayFile(): VNode {
           )}
         </Loaded>
         <PayeeOffer addresses={errors?.flatMap((error) => error.recipient ?? []) ?? []} />
-        <FileProblems kind="error" of={errors} />
+        <FileProblems kind="error" of={errors?.filter((error) => !waiting.includes(error))} />
       </div>
     </>
   );
@@ -116,16 +115,15 @@ const hasChanged = (error: unknown): boolean =>
   isOutdated(error) || problemOf(error)?.errors?.[0]?.reason === 'file_changed';
 
 function Confirmation({ name, body, dryRun, accepting, again, refusal, onBack }: Checked & { onBack(): void }): VNode {
-  const { api, me, can } = useApp();
+  const { api, can } = useApp();
   const { busy, error, run } = useAction();
-  const { result, dialog, drive } = useFileRun();
-  const [isSent, setSent] = useState(false);
+  const { outcome, dialog, drive } = useFileRun(name);
+  const isSent = outcome !== 'unsent';
+  const result = typeof outcome === 'string' ? undefined : outcome;
   const back = useStep(onBack);
   useHeldView(busy);
   const pay = async (): Promise<void> => {
     await api.unlock();
-    openFile(me).write(name);
-    setSent(true);
     // `run` makes the gateway refuse rows that resolve to other addresses or amounts than in the dry run.
     const { state, approval, unattended } = await drive((last = dryRun) =>
       accepting((accept) =>
@@ -142,31 +140,39 @@ function Confirmation({ name, body, dryRun, accepting, again, refusal, onBack }:
         }),
       ),
     );
-    if (state !== 'paying' || unattended) openFile(me).clear();
     if ((state === 'awaiting_approval' || unattended) && can.approvals) replaceView(`approvals/${approval?.id}`);
   };
   const { account, totals, unpaid, count, warnings, approval } = dryRun;
   const due = unpaid.reduce((sum, total) => sum + total.count, 0);
   const needsApproval = (result ?? dryRun).state.endsWith('_approval');
   const label = isSent ? 'Check and finish' : needsApproval ? 'Request approval' : `Pay ${counted(due, 'row')}`;
+  const isOpen = due > 0 && !isUnderWay(dryRun);
   const more = {
-    'Left to pay': !isSent && due < count && (unpaid.map(amountOf).join(', ') || 'Nothing'),
+    'Left to pay': !isSent && due < count && unpaid.map(amountOf).join(', '),
     'Decimal mark': body.decimalMark && MARKS[body.decimalMark],
     ...sourceFacts({ ...body, account }),
   };
   return (
     <>
       {/* The end of a run scrolls to the top, where its outcome is. */}
-      <Heading key={isSent && !busy} title={isSent ? 'Payment file' : 'Review file'} />
+      <Heading key={!busy && (isSent || error !== undefined)} title={isSent ? 'Payment file' : 'Review file'} />
       {!isSent && <ReviewAgain after={refusal} />}
+      {!isSent && <RepeatedFile {...dryRun} />}
+      {!isSent && error !== undefined && (
+        <Notice tone="note" title="The file was refused">
+          No row was signed.
+        </Notice>
+      )}
       {result && <FileResult {...result} />}
       {isSent && !busy && !result && (
         <Notice tone="warn" title="Outcome unknown">
-          Some rows may be paid. “Check and finish” pays only the others.
+          {needsApproval
+            ? 'The approval may have been requested. “Check and finish” shows the request, or makes it.'
+            : 'Some rows may be paid. “Check and finish” pays only the others.'}
         </Notice>
       )}
       <FileFailure error={error} />
-      {needsApproval && approval && <NeedsApproval {...approval} />}
+      {isOpen && needsApproval && approval && <NeedsApproval {...approval} />}
       {!isSent && <PayeeOffer addresses={unknownRecipients(dryRun)} />}
       <FileReview
         {...{ name, totals, warnings, more }}
@@ -174,7 +180,7 @@ function Confirmation({ name, body, dryRun, accepting, again, refusal, onBack }:
         withState={!isSent || result?.rows !== undefined}
       />
       <div class="actions decision">
-        {due > 0 && (!result || result.state === 'paying') && (
+        {isOpen && (!result || result.state === 'paying') && (
           <Button
             kind="primary"
             busy={busy}

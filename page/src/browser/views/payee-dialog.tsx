@@ -1,7 +1,7 @@
 /** The steps of a proposal: form, review and result. They run in a dialog, so that a payment behind it keeps its state. */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { isInDoubt, problemOf } from '../api/errors.ts';
+import { problemOf } from '../api/errors.ts';
 import type { InputOf, Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form } from '../ui/form.tsx';
@@ -125,7 +125,6 @@ function Confirmation({
       {unchanged > 0 && <p>Already in the list, and unchanged: {counted(unchanged, 'payee')}.</p>}
       <div class="stack decision">
         {error !== undefined && <Failure error={withoutLines(error)} />}
-        {error !== undefined && isInDoubt(error) && <p>Send the proposal again. It is not recorded twice.</p>}
         <div class="actions">
           {edits.length > 0 && (
             <Button kind="primary" busy={busy} onClick={() => run(send)}>

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { daysOf, type Fields, Form, Input, Select } from '../ui/form.tsx';
-import { useLoad } from '../ui/hooks.ts';
+import { type Loading, useLoad } from '../ui/hooks.ts';
 import { Badge, Facts, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
 import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, Person, Text, Time } from '../ui/text.tsx';
@@ -113,13 +113,20 @@ export function Payments(): VNode {
   );
 }
 
-/** Follows a payment until its outcome is known. */
-export function Outcome({ id, withTerms }: { id: string; withTerms?: boolean }): VNode {
+/** Follows a transaction until its outcome is known. */
+function useTransaction(id: string): Loading<Found> {
   const { api } = useApp();
-  const payment = useLoad(
+  return useLoad(
     () => api.call('get', '/v1/transactions/{id}', { params: { id } }),
     (found) => (statusFor(found) === IN_PROGRESS ? 1 : statusFor(found)[0] === 'warn' && 10),
   );
+}
+
+export function Outcome({ id }: { id: string }): VNode {
+  return <Progress payment={useTransaction(id)} />;
+}
+
+function Progress({ payment, withTerms }: { payment: Loading<Found>; withTerms?: boolean }): VNode {
   return (
     <Loaded from={payment} what="the payment">
       {(found) => {
@@ -131,7 +138,7 @@ export function Outcome({ id, withTerms }: { id: string; withTerms?: boolean }):
               {'settlement' in found ? 'An administrator decided the outcome.' : explanation}{' '}
               {'restricted' in found
                 ? 'The details are for its payer and approvers.'
-                : !withTerms && <a href={`#/payments/${id}`}>View the payment</a>}
+                : !withTerms && <a href={`#/payments/${found.id}`}>View the payment</a>}
             </Notice>
             {'nextStep' in found && (
               <Notice tone="warn" title="The payment is delayed">
@@ -146,11 +153,19 @@ export function Outcome({ id, withTerms }: { id: string; withTerms?: boolean }):
   );
 }
 
+function titleOf(found: Found | undefined): string {
+  if (found === undefined) return 'Transaction';
+  if ('restricted' in found || !isCall(found)) return 'Payment';
+  if (found.call === undefined) return 'Transaction';
+  return found.call.to === undefined ? 'Contract creation' : 'Contract call';
+}
+
 export function Payment({ id }: { id: string }): VNode {
+  const payment = useTransaction(id);
   return (
     <div class="stack narrow">
-      <Heading title="Payment" />
-      <Outcome id={id} withTerms />
+      <Heading title={titleOf(payment.value)} />
+      <Progress payment={payment} withTerms />
     </div>
   );
 }
@@ -166,7 +181,7 @@ function CallDetails({ transaction }: { transaction: Schemas['Transaction'] }): 
         <CallTerms of={call} more={more} title="Transaction" />
       ) : (
         <section class="card stack">
-          <h2>{transaction.private ? 'Private transaction' : 'Transaction'}</h2>
+          {transaction.private && <h2>Private transaction</h2>}
           <Facts of={more} />
         </section>
       )}

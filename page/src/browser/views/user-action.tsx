@@ -17,13 +17,18 @@ interface UserAction {
   send(api: Api, user: User, fields: Fields): Promise<unknown>;
 }
 
+/** Rethrows an error, unless its `reason` says that the object is removed already, such as by a request without a response. */
+const unlessGone =
+  (reason: string) =>
+  (error: unknown): void => {
+    if (problemOf(error)?.reason !== reason) throw error;
+  };
+
 /** Lists the sessions first, because the user may have opened another since the view was read. */
 async function endSessions(api: Api, user: User): Promise<void> {
   const { sessions } = await api.call('get', '/v1/sessions', { query: { all: 'true' } });
   for (const { id } of sessions.filter((session) => isSamePerson(session, user))) {
-    await api.call('delete', '/v1/sessions/{id}', { params: { id } }).catch((error: unknown) => {
-      if (problemOf(error)?.reason !== 'session_invalid') throw error;
-    });
+    await api.call('delete', '/v1/sessions/{id}', { params: { id } }).catch(unlessGone('session_invalid'));
   }
 }
 
@@ -61,7 +66,7 @@ export const USER_ACTIONS = {
       'They lose their access and their signing password, and need a new invitation to return. Their payments stay in the history.',
     submit: 'Delete user',
     kind: 'danger',
-    send: (api, { id }) => api.call('delete', '/v1/users/{id}', { params: { id } }),
+    send: (api, { id }) => api.call('delete', '/v1/users/{id}', { params: { id } }).catch(unlessGone('no_such_user')),
   },
 } satisfies Record<string, UserAction>;
 
