@@ -22,13 +22,10 @@ export const fileProblem = z
       .string()
       .optional()
       .meta({ description: "The row's recipient, if a token rule's recipients lack it." }),
-    approvalId: z
-      .uuid()
-      .optional()
-      .meta({
-        description:
-          'The pending approval request that has references of the file. `line` is then the first of its rows.',
-      }),
+    approvalId: z.uuid().optional().meta({
+      description:
+        'The pending approval request that has references of the file. `line` is then the first of its rows.',
+    }),
     accepted: acceptedField,
   })
   .meta({ id: 'FileProblem' });

@@ -39,7 +39,7 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
     return treasury.declare([
       { name: 'payments', roles: ['payer'], tokens: [...rules].map(([address, rule]) => ({ address, ...rule })) },
       { name: 'calls', users: [{ subject: 'adele' }] },
-      { name: 'approved', roles: ['caller'], selectors: ['ping()'], callApproval: { roles: ['approver'] } },
+      { name: 'approved', roles: ['caller'], selectors: ['decimals()'], callApproval: { roles: ['approver'] } },
     ]);
   }
   const get = async (user: User, path: string, options?: CallOptions) =>
@@ -235,11 +235,13 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
     'shows the transaction of a %s to exactly those who may read its request',
     async (kind) => {
       token = tokens.oneVote;
-      const call = { to: token, signature: 'ping()' };
-      const approvalId =
+      const call = { to: token, signature: 'decimals()' };
+      const made =
         kind === 'call'
-          ? (await treasury.call('alice', '/v1/calls', call, { roles: ['caller'] })).body.id
-          : await request();
+          ? (await treasury.call('alice', '/v1/calls', call, { roles: ['caller'] })).body
+          : await pay('alice', 61);
+      expect(made).toMatchObject({ state: 'awaiting_approval' });
+      const approvalId = made.id;
       const callHash = (await get('carol', `approvals/${approvalId}`)).call?.hash;
       const { id } = (await treasury.call('carol', `/v1/approvals/${approvalId}/approve`, { callHash, wait: 0 })).body;
       const readers: CallOptions[] = [{}, ACCOUNTANT];

@@ -126,14 +126,14 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
 
   it('accepts a repeated redemption only from its user and with its password, and changes nothing', async () => {
     const { id, code } = await enrol('flo');
-    await enrol('gus');
+    await enrol('ivy');
     const session = await one.sessions.open(requester('flo'), RIGHT);
     expect(await two.users.enrol(requester('flo'), code, RIGHT)).toMatchObject({ user: { id }, state: 'active' });
     expect(await two.sessions.list(requester('flo'), false)).toMatchObject([{ id: session.id }]);
     const refusals = [
       await outcome(two.users.enrol(requester('flo'), code, OLD)),
       await outcome(two.users.enrol(requester('flo'), randomSecret(), RIGHT)),
-      await outcome(two.users.enrol(requester('gus'), code, RIGHT)),
+      await outcome(two.users.enrol(requester('ivy'), code, RIGHT)),
     ];
     await one.users.setState(requester('admin'), id, 'disable', false);
     refusals.push(await outcome(two.users.enrol(requester('flo'), code, RIGHT)));
