@@ -6,6 +6,7 @@ import { lastSignOut, providerSession } from './api/sign-out.ts';
 import { RENEWAL } from './shell/prompts.tsx';
 import { Shell } from './shell/shell.tsx';
 import { finishSignIn, SignIn, show, Welcome } from './shell/sign-in.tsx';
+import { holdForWrite } from './ui/navigation.ts';
 
 async function start(): Promise<VNode> {
   const callback = new URLSearchParams(location.search);
@@ -19,7 +20,8 @@ async function start(): Promise<VNode> {
   const response = await fetch('settings.json', { credentials: 'omit' });
   if (!response.ok) throw new Error(`settings.json: HTTP ${response.status}`);
   const { signIn, readOnly }: PageSettings = await response.json();
-  if (signIn === undefined) return <Shell api={new Api()} readOnly={readOnly} />;
+  if (signIn === undefined)
+    return <Shell api={new Api(undefined, undefined, { onWrite: holdForWrite })} readOnly={readOnly} />;
   const provider = new IdentityProvider(signIn);
   const isSignOut = callback.get('state') === lastSignOut.read();
   if (isSignOut) providerSession.write('ended');

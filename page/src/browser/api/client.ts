@@ -39,6 +39,12 @@ interface Options {
   readonly once?: boolean;
 }
 
+interface Hooks {
+  isSignedOut?(): boolean;
+  /** Called when a write is sent. Its result is called when the response has arrived or is lost. */
+  onWrite?(): () => void;
+}
+
 type Input = Options & { params?: Record<string, string>; query?: object; body?: unknown };
 
 function noResponse(): never {
@@ -49,14 +55,14 @@ const isWrite = (method: Method, { body }: Input): boolean =>
   method !== 'get' && (body as { dryRun?: boolean } | undefined)?.dryRun !== true;
 
 export class Api {
-  /** Called with 1 when a write is sent, and with -1 when its response has arrived or is lost. */
-  onWrite: ((change: 1 | -1) => void) | undefined;
+  readonly #onWrite: (() => () => void) | undefined;
   readonly #token: Secret | undefined;
   readonly #session: Secret | undefined;
   readonly #isSignedOut: (() => boolean) | undefined;
 
   /** Behind the proxy, there is neither a token nor a session. */
-  constructor(token?: Secret, session?: Secret, isSignedOut?: () => boolean) {
+  constructor(token?: Secret, session?: Secret, { isSignedOut, onWrite }: Hooks = {}) {
+    this.#onWrite = onWrite;
     this.#isSignedOut = isSignedOut;
     this.#token = token;
     this.#session = session;
@@ -92,11 +98,10 @@ export class Api {
     const token = await this.#token?.get();
     // A tab that the browser had suspended may not have heard of the sign-out.
     if (this.#isSignedOut?.()) throw new CancelledError();
-    const report = isWrite(method, input) ? this.onWrite : undefined;
+    const onAnswered = isWrite(method, input) ? this.#onWrite?.() : undefined;
     const credentials = { authorization: token && `Bearer ${token}`, 'quorum-session': session };
     try {
-      report?.(1);
-      return await exchange(method, path, input, credentials).finally(() => report?.(-1));
+      return await exchange(method, path, input, credentials).finally(onAnswered);
     } catch (error) {
       const reason = problemOf(error)?.reason ?? '';
       if (input.once || renewed.includes(reason)) throw error;

@@ -14,6 +14,7 @@ import { tabStore } from '../api/tab-store.ts';
 import { Button, Form } from '../ui/form.tsx';
 import { useAction, useWindowEvent } from '../ui/hooks.ts';
 import { Failure, Heading, Notice, type Parent } from '../ui/layout.tsx';
+import { holdForWrite } from '../ui/navigation.ts';
 import { cancelPrompts } from '../ui/prompt.ts';
 import { Time } from '../ui/text.tsx';
 import { askForPassword, askForSignIn } from './prompts.tsx';
@@ -110,7 +111,7 @@ export async function finishSignIn(provider: IdentityProvider, callback: URLSear
     rememberSession({ id, expiresAt, user: provider.subject });
     return secret;
   });
-  const api = new Api(token, session, followSignOut);
+  const api = new Api(token, session, { isSignedOut: followSignOut, onWrite: holdForWrite });
   const earlierSignOut = lastSignOut.read();
   let leaving: Promise<void> | undefined;
   providerSession.clear();

@@ -11,13 +11,28 @@ let held: { readonly state: unknown; readonly href: string };
 // This listener is the first, so the others see the restored entry.
 addEventListener('popstate', () => holds > 0 && history.pushState(held.state, '', held.href));
 
+function holdView(): () => void {
+  if (holds++ === 0) held = { state: history.state, href: location.href };
+  return () => void holds--;
+}
+
 /** Undoes Back and Forward while a request or a dialog belongs to the current view. */
 export function useHeldView(isHeld: boolean): void {
-  useLayoutEffect(() => {
-    if (!isHeld) return;
-    if (holds++ === 0) held = { state: history.state, href: location.href };
-    return () => void holds--;
-  }, [isHeld]);
+  useLayoutEffect(() => (isHeld ? holdView() : undefined), [isHeld]);
+}
+
+/**
+ * Keeps the user at the view that shows the outcome of a write, and has the browser ask before it leaves the page.
+ * @returns the function that ends this
+ */
+export function holdForWrite(): () => void {
+  const release = holdView();
+  const ask = (event: Event): void => event.preventDefault();
+  addEventListener('beforeunload', ask);
+  return () => {
+    removeEventListener('beforeunload', ask);
+    release();
+  };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { groupsOf, type LineGroup } from '@quorum-operator/common/formats/change-groups.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { OutcomeUnknownError } from '../api/errors.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
@@ -120,8 +121,10 @@ function Decision({ change, reload }: { change: ChangeView; reload(): void }): V
   const [invited, setInvited] = useState<Invited>();
   const input = { params: { id }, signs: kind !== 'recovery' };
   const confirm = async (): Promise<void> => {
-    const confirmed = await api.call('post', '/v1/changes/{id}/confirm', { ...input, body: { state } }).finally(reload);
-    refresh?.();
+    const confirmed = await api.call('post', '/v1/changes/{id}/confirm', { ...input, body: { state } }).finally(() => {
+      reload();
+      refresh?.();
+    });
     if (confirmed.id !== id) replaceView(`changes/${confirmed.id}`);
   };
   const reject = ({ reason }: Fields): Promise<unknown> =>
@@ -131,9 +134,11 @@ function Decision({ change, reload }: { change: ChangeView; reload(): void }): V
   // Without the quorum, a proposal needs one confirmation, which must be another administrator's.
   const isBarred = kind === 'payees' && required === 1 && isSamePerson(me, change.user);
   const mayRetry = confirmations.length >= required && kind !== 'invite' && kind !== 'pin';
+  const isAnswered =
+    error instanceof OutcomeUnknownError && (state === 'applied' || (state === 'pending' && hasConfirmed));
   return (
     <div class={mayDecide ? 'stack decision' : 'stack'}>
-      <Failure error={error} />
+      {!isAnswered && <Failure error={error} />}
       {mayDecide && (
         <div class="actions">
           {kind !== 'recovery' && !isBarred && (state === 'rejected' || !hasConfirmed || mayRetry) && (
