@@ -1,12 +1,12 @@
 import { statusOf } from '@quorum-operator/common/contracts/payment-status.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { daysOf, type Fields, Form, Input, Select } from '../ui/form.tsx';
 import { type Loading, useLoad } from '../ui/hooks.ts';
 import { Badge, Facts, Heading, Loaded, Notice, type Tone } from '../ui/layout.tsx';
+import { useFilters } from '../ui/navigation.ts';
 import { type Columns, PagedTable } from '../ui/table.tsx';
 import { Address, amountOf, Person, Text, Time } from '../ui/text.tsx';
 import { plainAmounts, sentences } from '../ui/wording.ts';
@@ -74,38 +74,43 @@ const textFilter = (text: string | undefined): object =>
 
 export function Payments(): VNode {
   const { api, me, can } = useApp();
-  const [filters, setFilters] = useState({});
-  const search = async (fields: Fields): Promise<void> =>
-    setFilters({ ...textFilter(fields.search?.trim() || undefined), ...daysOf(fields) });
-  const [part, setPart] = useState('requester');
+  const [filters, setFilters] = useFilters();
+  const { show, search, first, last } = filters;
+  const part = show === 'approver' ? show : 'requester';
+  const find = async (fields: Fields): Promise<void> => {
+    // Refuses a period that ends before it begins.
+    daysOf(fields);
+    setFilters({ show, ...fields });
+  };
   const read = async (before: string | undefined) => {
     const approver = part === 'approver' ? me.subject : undefined;
-    const query = { payments: 'true', all: `${can.readAll}`, approver, before, ...filters } as const;
+    const wanted = { ...textFilter(search?.trim() || undefined), ...daysOf(filters) };
+    const query = { payments: 'true', all: `${can.readAll}`, approver, before, ...wanted } as const;
     const { transactions, next } = await api.call('get', '/v1/transactions', { query });
     return { rows: transactions, next };
   };
   return (
     <>
       <Heading title="History" />
-      <Form layout="inline" submit="Search" onSubmit={search}>
+      <Form layout="inline" submit="Search" onSubmit={find}>
         {!can.readAll && (
           <Select
             label="Show"
             value={part}
-            onChange={setPart}
+            onChange={(next) => setFilters({ show: next, search, first, last })}
             options={[
               ['requester', 'Made by me'],
               ['approver', 'Approved by me'],
             ]}
           />
         )}
-        <Input label="Reference or payee" name="search" type="search" />
-        <Input label="First day" name="first" type="date" />
-        <Input label="Last day" name="last" type="date" />
+        <Input label="Reference or payee" name="search" type="search" defaultValue={search} />
+        <Input label="First day" name="first" type="date" defaultValue={first} />
+        <Input label="Last day" name="last" type="date" defaultValue={last} />
       </Form>
       <PagedTable
-        key={JSON.stringify([part, filters])}
-        what={Object.values(filters).some(Boolean) ? 'matching payments' : 'payments'}
+        key={JSON.stringify(filters)}
+        what={search || first || last ? 'matching payments' : 'payments'}
         columns={COLUMNS}
         read={read}
       />
@@ -142,7 +147,7 @@ function Progress({ payment, withTerms }: { payment: Loading<Found>; withTerms?:
             </Notice>
             {'nextStep' in found && (
               <Notice tone="warn" title="The payment is delayed">
-                {found.nextStep}
+                {sentences(found.nextStep)}
               </Notice>
             )}
             {withTerms && !('restricted' in found) && <Details payment={found} />}
