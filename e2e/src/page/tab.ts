@@ -5,6 +5,7 @@ import axe from 'axe-core';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
 import { expect, onTestFinished } from 'vitest';
 import { PASSWORD } from './bank.ts';
+import { jargonIn, misfitControls } from './view-rules.ts';
 
 export const CHROMIUM: string | undefined = await findProgram('chromium');
 export const PHONE = { width: 390, height: 844 };
@@ -28,8 +29,8 @@ export class Tab {
   }
 
   /** Opens a URL in a new profile. The test fails on a script error or a violation of the Content-Security-Policy. */
-  static async open(browser: Browser, url: string, viewport = DESKTOP): Promise<Tab> {
-    const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true, timezoneId: 'UTC' });
+  static async open(browser: Browser, url: string, viewport = DESKTOP, timezoneId = 'UTC'): Promise<Tab> {
+    const context = await browser.newContext({ viewport, ignoreHTTPSErrors: true, timezoneId });
     const errors: string[] = [];
     context.on('weberror', (error) => errors.push(error.error().message));
     context.on('console', (line) => /Content.Security.Policy|Trusted/.test(line.text()) && errors.push(line.text()));
@@ -140,9 +141,7 @@ export class Tab {
       "axe.run({ preload: false, resultTypes: ['violations'] }).then((all) => all.violations)",
     );
     expect(violations.map(({ id, nodes }) => `${view}: ${id}: ${nodes[0]?.html}`)).toEqual([]);
-    expect((await page.locator('body').allInnerTexts()).join(), view).not.toMatch(
-      /\bwei\b|base units|\b[A-Za-z][a-z]+[A-Z][a-z]+(\.\d+)?: /,
-    );
+    expect.soft(jargonIn((await page.locator('body').allInnerTexts()).join()), view).toEqual([]);
     const own = page.viewportSize()!;
     const folder = process.env.QUORUM_SCREENSHOTS;
     for (const [name, size] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {
@@ -150,6 +149,7 @@ export class Tab {
       expect(await page.evaluate('document.documentElement.scrollWidth'), view).toBe(size.width);
       if (folder)
         await page.screenshot({ path: join(folder, `${view}-${name}.png`), fullPage: true, caret: 'initial' });
+      expect.soft(await page.evaluate(misfitControls(size === PHONE ? 44 : 0)), `${view}-${name}`).toEqual([]);
     }
     await page.setViewportSize(own);
   }
