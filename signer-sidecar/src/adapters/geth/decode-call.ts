@@ -1,8 +1,10 @@
 /** Decodes calldata by signatures that the signer trusts. A requester's own description is never used. */
 import { BoundedMap } from '@quorum-operator/common/base/bounded-map.ts';
 import type { CallArgument } from '@quorum-operator/common/contracts/call.ts';
-import { AbiCoder, FunctionFragment, id, type ParamType, ZeroHash } from 'ethers';
+import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
+import { FunctionFragment, type ParamType, ZeroHash } from 'ethers';
 import type { TransactionIntent } from '../../base/intent.ts';
+import { decodeExactly } from './abi.ts';
 import { type Effect, KNOWN_FUNCTIONS } from './known-functions.ts';
 
 /** Functions whose nested calls go to the same contract. */
@@ -12,7 +14,8 @@ const MAX_DECODED_BYTES = 512 * 1_024;
 const MAX_VALUES = 1_000;
 
 /** The ID of a role in AccessControl. */
-export const roleId = (name: string): string => (name === 'DEFAULT_ADMIN_ROLE' ? ZeroHash : id(name));
+export const roleId = (name: string): string =>
+  name === 'DEFAULT_ADMIN_ROLE' ? ZeroHash : `0x${Buffer.from(keccak256(Buffer.from(name))).toString('hex')}`;
 
 const COMMON_ROLES = ['DEFAULT_ADMIN', 'MINTER', 'BURNER', 'PAUSER', 'UPGRADER'].map((name) => `${name}_ROLE`);
 
@@ -51,20 +54,9 @@ export function fragmentOf(data: string, signatures: ReadonlyMap<string, string>
   const selector = data.slice(0, 10);
   const declared = signatures.get(selector);
   const known = KNOWN_FUNCTIONS.get(selector);
-  // The coder allocates a fixed array before it reads any data.
-  if (known !== undefined || declared === undefined || /\[\d{4}/.test(declared)) return known?.fragment;
+  if (known !== undefined || declared === undefined) return known?.fragment;
   try {
     return FunctionFragment.from(declared);
-  } catch {
-    return undefined;
-  }
-}
-
-/** Returns undefined unless the values encode back to exactly `data`, because a contract may read other bytes differently. */
-function decodeExactly(types: readonly ParamType[], data: string): unknown[] | undefined {
-  try {
-    const values = AbiCoder.defaultAbiCoder().decode(types, data);
-    return AbiCoder.defaultAbiCoder().encode(types, values) === data ? values : undefined;
   } catch {
     return undefined;
   }
@@ -84,7 +76,7 @@ class Decoder {
     const { result } = this;
     this.#bytesLeft -= data.length / 2;
     const fragment = this.#bytesLeft >= 0 ? fragmentOf(data, this.#signatures) : undefined;
-    const values = fragment && decodeExactly(fragment.inputs, `0x${data.slice(10)}`);
+    const values = fragment && decodeExactly(fragment.inputs, data.slice(10));
     if (fragment === undefined || values === undefined) {
       if (path !== '') this.#show({ name: path, type: 'bytes', value: data });
       result.undecoded.push(path);
@@ -108,7 +100,7 @@ class Decoder {
         for (const [at, item] of (value as unknown[]).entries()) add(type.arrayChildren, item, `${name}[${at}]`);
       else if (type.type === 'bytes' && value !== '0x') this.call(value as string, name, callsItself);
       else {
-        const text = type.isArray() ? '[]' : type.type === 'address' ? String(value).toLowerCase() : String(value);
+        const text = type.isArray() ? '[]' : String(value);
         this.#show({ name, type: type.format(), value: text, of: step && { step, parameter: type.name } });
       }
     };
@@ -151,7 +143,7 @@ export function decodeConstructor(
 ): DecodedCall {
   const decoder = new Decoder(signatures);
   const { inputs } = FunctionFragment.from(`create(${given.types.join()})`);
-  const values = decodeExactly(inputs, `0x${data.slice(codeOf(data, given).length)}`);
+  const values = decodeExactly(inputs, data.slice(codeOf(data, given).length));
   if (values === undefined) decoder.result.undecoded.push('');
   else decoder.list(inputs, values, '');
   return decoder.result;

@@ -1,5 +1,8 @@
-import { AbiCoder, id, MaxUint256, ZeroHash } from 'ethers';
+import { AbiCoder, id, MaxUint256, ParamType, ZeroHash } from 'ethers';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { RUNS, typedValue } from '../../../test/abi/arbitraries.ts';
+import type { AbiValue } from '../../adapters/geth/abi.ts';
 import { roleId } from '../../adapters/geth/decode-call.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { recipientOf } from '../payees/names.ts';
@@ -103,4 +106,67 @@ test.each(['f(uint)(bool)', ' f(uint256 amount) ', 'function f(uint256) external
 
 test.each(['f', 'f(', 'f(number)', '0xa9059cbb'])('refuses the signature %j', (text) => {
   expect(problemOf(() => parseSignature(text, 'signature'))?.field).toBe('signature');
+});
+
+const inBrackets = (depth: number): string => `${'['.repeat(depth)}5${']'.repeat(depth)}`;
+
+test('accepts the deepest type, the most values and the longest text', () => {
+  expect(encode(`uint8${'[1]'.repeat(16)}`, inBrackets(16))).toBe('5'.padStart(64, '0'));
+  expect(encode('uint8[9999]', Array(9_999).fill(5))).toHaveLength(9_999 * 64);
+  expect(encode('uint8[1]', inBrackets(1).padEnd(524_288))).toHaveLength(64);
+});
+
+test.each<[string, string, unknown[], string, number]>([
+  ['17 arrays', `uint8${'[]'.repeat(17)}`, [inBrackets(17)], 'signature', 16],
+  ['17 tuples', `${'('.repeat(17)}bool${')'.repeat(17)}`, [true], 'signature', 16],
+  ['10,000 numbers in a list', 'uint8[]', [Array(10_000).fill(5)], 'arguments', 10_000],
+  ['two lists of 5,000 as text', 'uint8[],uint8[]', Array(2).fill(`[${Array(5_000).fill(5)}]`), 'arguments', 10_000],
+  ['two long strings', 'string[]', [Array(2).fill('a'.repeat(262_145))], 'arguments', 524_288],
+])('refuses %s, and names the limit', (_, types, given, field, limit) => {
+  expect(problemOf(() => encode(types, ...given))).toMatchObject({ field, limit });
+});
+
+const asJson = (value: AbiValue): unknown =>
+  Array.isArray(value) ? value.map(asJson) : typeof value === 'bigint' ? String(value) : value;
+
+/** Writes a value as for `cast send`. Skips a string that single quotes cannot enclose. */
+function asText(type: ParamType, value: AbiValue): string {
+  if (Array.isArray(value)) {
+    const items = value.map((item, at) => asText(type.arrayChildren ?? type.components![at]!, item)).join(', ');
+    return type.isArray() ? `[${items}]` : `(${items})`;
+  }
+  fc.pre(!String(value).includes("'"));
+  return type.type === 'string' ? `'${value}'` : String(value);
+}
+
+test('encodes random arguments as ethers does, from JSON and from text', () => {
+  const property = fc.property(typedValue, ({ type, value }) => {
+    const expected = AbiCoder.defaultAbiCoder()
+      .encode([`(${type})`], [[value]])
+      .slice(2);
+    expect(encode(`(${type})`, asJson([value]))).toBe(expected);
+    expect(encode(`(${type})`, asText(ParamType.from(`(${type})`), [value]))).toBe(expected);
+  });
+  fc.assert(property, RUNS);
+});
+
+test('encodes or refuses damaged signatures and arguments, and never fails otherwise', () => {
+  const edits = fc.tuple(fc.nat(), fc.nat(2), fc.constantFrom('', ...'[](),"\' \\-e09x\ud800', '[]', '[0]', '()'));
+  const edited = (text: string, [seed, removed, added]: [number, number, string]): string =>
+    text.slice(0, seed % text.length) + added + text.slice((seed % text.length) + removed);
+  const property = fc.property(typedValue, edits, fc.jsonValue(), ({ type, value }, edit, other) => {
+    const [tuple, text] = [`(${type})`, asText(ParamType.from(`(${type})`), [value])];
+    for (const [types, given] of [
+      [tuple, edited(text, edit)],
+      [edited(tuple, edit), text],
+      [type, other],
+    ]) {
+      try {
+        expect(encode(types as string, given)).toMatch(/^([0-9a-f]{64})*$/);
+      } catch (error) {
+        expect(error).toMatchObject({ data: { reason: 'invalid_params' } });
+      }
+    }
+  });
+  fc.assert(property, RUNS);
 });
