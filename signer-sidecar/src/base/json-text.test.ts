@@ -31,6 +31,11 @@ describe('duplicate keys', () => {
   ])('accepts %s', (text) => expect(refused(text)).toBe(''));
 });
 
+test('refuses more than 50,000 keys, counted over all objects', () => {
+  const objects = (count: number): string => JSON.stringify(Array(count).fill({ a: 1 }));
+  expect([refused(objects(50_000)), refused(objects(50_001))]).toEqual(['', expect.stringContaining('50000 keys')]);
+});
+
 test.each([
   ['9007199254740991', ''],
   ['-9007199254740991', ''],

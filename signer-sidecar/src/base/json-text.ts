@@ -5,6 +5,8 @@
 import { parseError, type RpcError } from './errors.ts';
 
 const MAX_DEPTH = 64;
+/** A key costs several times as much as another value. The largest payment file has 40,000. */
+const MAX_KEYS = 50_000;
 
 const code = (character: string) => character.charCodeAt(0);
 const QUOTE = code('"');
@@ -25,6 +27,7 @@ const [BRACE, BRACE_END, BRACKET, BRACKET_END] = ['{', '}', '[', ']'].map(code);
 export function checkJson(text: string, onLargeId?: (start: number, end: number) => void): void {
   /** The keys of each open object, or null for an array. */
   const open: (Set<string> | null)[] = [];
+  let keyCount = 0;
   let keyNext = false;
   let key: string | undefined;
   for (let at = 0; at < text.length; at += 1) {
@@ -32,7 +35,11 @@ export function checkJson(text: string, onLargeId?: (start: number, end: number)
     if (character === QUOTE) {
       const end = endOfString(text, at);
       const keys = open.at(-1);
-      if (keyNext && keys) key = addKey(keys, text, at, end);
+      if (keyNext && keys) {
+        key = addKey(keys, text, at, end);
+        keyCount += 1;
+        if (keyCount > MAX_KEYS) throw parseError(`more than ${MAX_KEYS} keys`);
+      }
       at = end;
     } else if (character === COMMA) keyNext = open.at(-1) instanceof Set;
     else if (character === COLON) keyNext = false;

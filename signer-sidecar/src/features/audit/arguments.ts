@@ -8,6 +8,8 @@ const MAX_ARGUMENTS = 64;
 /** Each value is cut by itself, so that a long one cannot push an address out of the entry. */
 const MAX_TEXT = 256;
 const MAX_DATA_BYTES = 2_048;
+/** The message is not checked yet, and repeated fields can make its paths exponential. A signed one has fewer values. */
+const MAX_VISITS = 20_000;
 
 function recorded(values: readonly { name: string; value: string }[]): RecordedArguments {
   // Postgres refuses a NUL and half of a surrogate pair in JSON.
@@ -38,14 +40,26 @@ type Types = Readonly<Record<string, readonly { name: string; type: string }[]>>
 /** Lists only the fields that the types declare, because no other field is signed. */
 export function messageArguments(types: Types, primaryType: string, message: unknown): RecordedArguments {
   const values: { name: string; value: string }[] = [];
+  let visits = 0;
+  const isFull = (): boolean => values.length > MAX_ARGUMENTS || visits > MAX_VISITS;
   const add = (type: string, value: unknown, name: string): void => {
-    if (values.length > MAX_ARGUMENTS) return;
+    visits += 1;
     if (Array.isArray(value) && type.endsWith(']')) {
-      for (const [at, item] of value.entries()) add(type.slice(0, type.lastIndexOf('[')), item, `${name}[${at}]`);
+      const element = type.slice(0, type.lastIndexOf('['));
+      for (const [at, item] of value.entries()) {
+        if (isFull()) return;
+        add(element, item, `${name}[${at}]`);
+      }
     } else if (typeof value !== 'object' || value === null) values.push({ name, value: String(value) });
     else if (Object.hasOwn(types, type))
-      for (const field of types[type]!)
-        add(field.type, (value as Record<string, unknown>)[field.name], `${name && `${name}.`}${field.name}`);
+      for (const field of types[type]!) {
+        if (isFull()) return;
+        add(
+          field.type,
+          (value as Record<string, unknown>)[field.name],
+          `${name && `${name}.`}${field.name.slice(0, MAX_TEXT + 1)}`,
+        );
+      }
   };
   if (primaryType !== 'EIP712Domain') add(primaryType, message, '');
   return recorded(values);

@@ -9,6 +9,8 @@ import { describeIssue } from '../../base/schema-issues.ts';
 import { signedDomainFields, type TypedData, wholeNumber, wrongTypedData } from './eip712.ts';
 
 const MAX_MESSAGE_BYTES = 128 * 1024;
+/** Includes the fields of unused types. */
+const MAX_FIELDS = 10_000;
 
 /** The EIP-191 prefix ensures that the message cannot be a transaction. */
 export function personalDigest(message: Uint8Array): Uint8Array {
@@ -21,10 +23,8 @@ export function parseMessage(
 ): { address: string; message: Uint8Array } {
   if (!Array.isArray(params) || params.length < 2) throw badMessage(method);
   const [address, message] = method === 'eth_sign' ? params : [params[1], params[0]];
-  if (!isAddress(address) || typeof message !== 'string' || !/^0x([0-9a-fA-F]{2})*$/.test(message)) {
-    throw badMessage(method);
-  }
-  if (message.length > 2 + 2 * MAX_MESSAGE_BYTES) throw badMessage(method);
+  const isShort = typeof message === 'string' && message.length <= 2 + 2 * MAX_MESSAGE_BYTES;
+  if (!isAddress(address) || !isShort || !/^0x([0-9a-fA-F]{2})*$/.test(message)) throw badMessage(method);
   refuseMistypedAddress(address, 'address');
   return { address, message: Buffer.from(message.slice(2), 'hex') };
 }
@@ -61,7 +61,9 @@ export function parseTypedData(params: unknown, chainId: number): { address: str
     throw wrongTypedData('params are incomplete');
   }
   refuseMistypedAddress(params[0], 'address');
-  const shape = typedDataShape.safeParse(fromJson(params[1]));
+  const given = fromJson(params[1]);
+  if (countFields(given) > MAX_FIELDS) throw wrongTypedData(`the types have more than ${MAX_FIELDS} fields`);
+  const shape = typedDataShape.safeParse(given);
   if (!shape.success) {
     const issue = shape.error.issues[0]!;
     throw wrongTypedData(`${issue.path.join('.').slice(0, 80) || 'the typed data'}: ${describeIssue(issue)}`);
@@ -70,6 +72,13 @@ export function parseTypedData(params: unknown, chainId: number): { address: str
   checkChain(domain.chainId, chainId);
   const signed = signedDomainFields({ types, domain }).map(({ name }) => [name, domain[name]]);
   return { address: params[0], typed: { types, primaryType, domain: Object.fromEntries(signed), message } };
+}
+
+/** Counts before the schema checks each field. */
+function countFields(typed: unknown): number {
+  const types = (typed as { types?: unknown } | null)?.types;
+  const lists = typeof types === 'object' && types !== null ? Object.values(types) : [];
+  return lists.reduce((sum, fields) => sum + (Array.isArray(fields) ? fields.length : 0), 0);
 }
 
 function fromJson(typed: unknown): unknown {

@@ -5,6 +5,7 @@ import type { Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
 import { throwDatabaseError } from '../../base/errors.ts';
 import type { Intent } from '../../base/intent.ts';
+import { paced } from '../../base/paced.ts';
 import type { Account, Accounts } from '../accounts/accounts.ts';
 import { signatureHex, signDigest } from '../accounts/sign.ts';
 import { messageArguments } from '../audit/arguments.ts';
@@ -43,7 +44,7 @@ export async function signMessage(
 
 /** eth_signTypedData_v4 (EIP-712). Returns r, s and v: 65 bytes, hex with 0x. */
 export async function signTypedData(context: MessageContext, params: unknown, caller: Caller): Promise<string> {
-  const { address, typed } = parseTypedData(params, context.chainConfig.chainId);
+  const { address, typed } = await paced(() => parseTypedData(params, context.chainConfig.chainId));
   const { primaryType, domain } = typed;
   const account = context.accounts.get(address, 'address');
   const { verifyingContract } = domain;
@@ -66,7 +67,9 @@ export async function signTypedData(context: MessageContext, params: unknown, ca
   const authorized = authorizationIn(typed, account.address);
   // The signature leaves the gateway only once statements can explain its debit.
   if (authorized)
-    await insertSignedAuthorization(context.store, authorized, hexlify(digestOf())).catch(throwDatabaseError);
+    await insertSignedAuthorization(context.store, authorized, hexlify(await paced(digestOf))).catch(
+      throwDatabaseError,
+    );
   return signature;
 }
 
@@ -85,7 +88,7 @@ function signed(
         .check(unlockedAccount(context, account), caller, intent)
         .catch(throwDatabaseError);
     const origin = approved(await context.authorization.authorize(caller, account, intent));
-    const digest = digestOf();
+    const digest = await paced(digestOf);
     context.assertUsable();
     const entry = auditEntry(origin, account, digest, purpose);
     const sign = (hsm: HsmClient) => signDigest(hsm, account, digest);

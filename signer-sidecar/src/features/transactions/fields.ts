@@ -10,6 +10,8 @@ import { describeIssue, shortened } from '../../base/schema-issues.ts';
 
 /** GoQuorum's highest transaction size limit. */
 export const MAX_PUBLIC_DATA_BYTES = 128 * 1024;
+/** More would not fit into a transaction. */
+const MAX_STORAGE_KEYS = MAX_PUBLIC_DATA_BYTES / 32;
 const DATA_TOO_LONG = `must be at most ${MAX_PUBLIC_DATA_BYTES} bytes, or ${MAX_PRIVATE_DATA_BYTES} in a private transaction`;
 
 /** An execution API quantity: hex without leading zeros. */
@@ -96,6 +98,7 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
   if (!Array.isArray(params) || params.length !== 1) {
     throw invalidParams('params must be an array with one transaction', { action: 'Send params: [{from, to, …}].' });
   }
+  refuseLongAccessList(params[0]?.accessList);
   const parsed = schema.safeParse(params[0]);
   if (!parsed.success) throw invalidField(parsed.error);
   const { input, chainId: requestedChainId, type, nonce, value, data, gasLimit, overwrite, ...fields } = parsed.data;
@@ -126,6 +129,18 @@ export function parseTransaction(params: unknown, chainId: number): TransactionR
   const legacy = asFreeLegacy(request);
   checkPrivate(legacy);
   return { ...legacy, private: args };
+}
+
+/** Counts before the schema checks each key. */
+function refuseLongAccessList(list: unknown): void {
+  const counts = Array.isArray(list)
+    ? list.map((entry) => (Array.isArray(entry?.storageKeys) ? entry.storageKeys.length : 0))
+    : [];
+  if (counts.reduce((sum, count) => sum + count, 0) <= MAX_STORAGE_KEYS) return;
+  throw invalidParams(`accessList: must have at most ${MAX_STORAGE_KEYS} storage keys`, {
+    field: 'accessList',
+    action: 'Shorten or omit accessList.',
+  });
 }
 
 /** Converts a request whose EIP-1559 fees are all 0 to a legacy one with gas price 0. Other requests are unchanged. */
