@@ -2,8 +2,12 @@
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { quoted } from './file-problems.ts';
 
+/** No column has a longer name, and normalizing a long cell can take quadratic time. */
+const MAX_NAME_LENGTH = 100;
+
 export const plainName = (header: string): string =>
   header
+    .slice(0, MAX_NAME_LENGTH)
     .normalize('NFKC')
     .toLowerCase()
     .replace(/[\s_:*#\p{Cf}-]/gu, '');
@@ -23,13 +27,20 @@ const entriesOf = <Column extends string>(header: Header<Column>): [Column, Colu
 
 const patternsOf = ({ names, synonyms = [] }: ColumnNames): RegExp[] => [...names, ...synonyms];
 
-export const isNameOf = (column: ColumnNames, cell: string): boolean =>
-  patternsOf(column).some((pattern) => pattern.test(plainName(cell)));
+export function isNameOf(column: ColumnNames, cell: string): boolean {
+  const name = plainName(cell);
+  return patternsOf(column).some((pattern) => pattern.test(name));
+}
+
+/** Each of 50 lines is tried with four separators. */
+const MAX_SEARCHED = 1_000;
 
 /** Counts the columns that a line names. */
 export function countNamed(header: Header, cells: readonly string[], withSynonyms: boolean): number {
   const columns = Object.values(header).map((column) => (withSynonyms ? column : { names: column.names }));
-  return columns.filter((column) => cells.some((cell) => isNameOf(column, cell))).length;
+  const names = [...new Set(cells)].slice(0, MAX_SEARCHED).map(plainName);
+  return columns.filter((column) => patternsOf(column).some((pattern) => names.some((name) => pattern.test(name))))
+    .length;
 }
 
 export const requiredText = (header: Header): string =>

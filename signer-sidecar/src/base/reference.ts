@@ -6,6 +6,11 @@ export const MAX_REFERENCE_LENGTH = 140;
 export const reference = z
   .string()
   .trim()
+  // Normalizing takes quadratic time in a run of combining marks.
+  .refine((text) => text.length <= 10 * MAX_REFERENCE_LENGTH, {
+    abort: true,
+    message: `must have at most ${MAX_REFERENCE_LENGTH} characters`,
+  })
   .normalize('NFC')
   .min(1)
   .max(MAX_REFERENCE_LENGTH)

@@ -25,21 +25,34 @@ const PROBLEMS: Columns<Schemas['FileProblem']> = {
 export function FileProblems({
   kind,
   of = [],
+  unlisted = 0,
 }: {
   kind: 'error' | 'warning';
   of?: Schemas['FileProblem'][];
+  unlisted?: number;
 }): VNode | null {
   return of.length === 0 ? null : (
     <div class="problems">
-      <Notice tone={kind === 'error' ? 'bad' : 'warn'} title={`The file has ${counted(of.length, kind)}`} />
+      <Notice tone={kind === 'error' ? 'bad' : 'warn'} title={`The file has ${counted(of.length + unlisted, kind)}`}>
+        {unlisted > 0
+          ? `${of.length} of them are listed. Correct these, and check the file again to see the others.`
+          : undefined}
+      </Notice>
       <Table what={`${kind}s`} columns={PROBLEMS} rows={of} perPage={20} />
     </div>
   );
 }
 
+export const unlistedIn = ({ errors = [], errorCount = errors.length }: Partial<Schemas['Problem']> = {}): number =>
+  errorCount - errors.length;
+
 export function FileFailure({ error }: { error: unknown }): VNode {
   const errors = problemOf(error)?.errors;
-  return errors?.length ? <FileProblems kind="error" of={errors} /> : <Failure error={error} />;
+  return errors?.length ? (
+    <FileProblems kind="error" of={errors} unlisted={unlistedIn(problemOf(error))} />
+  ) : (
+    <Failure error={error} />
+  );
 }
 
 export function FileResult({ state, count, signed, errors, unattended }: PaymentFile): VNode | null {

@@ -13,7 +13,15 @@ import { Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { replaceView, useHeldView, useStep } from '../ui/navigation.ts';
 import { amountOf, counted, Text } from '../ui/text.tsx';
 import { acceptingAfter } from './doubts.tsx';
-import { FileFailure, FileProblems, FileResult, openFile, type PaymentFile, useFileRun } from './file-parts.tsx';
+import {
+  FileFailure,
+  FileProblems,
+  FileResult,
+  openFile,
+  type PaymentFile,
+  unlistedIn,
+  useFileRun,
+} from './file-parts.tsx';
 import { isUnderWay, RepeatedFile, WaitingRequests, waitingRequests } from './file-repeated.tsx';
 import { FileReview } from './file-review.tsx';
 import { PayeeOffer, unknownRecipients } from './payee-offer.tsx';
@@ -37,9 +45,9 @@ export function PayFile(): VNode {
   const app = useApp();
   const assets = useAssets();
   const [checked, setChecked] = useState<Checked>();
-  const [errors, setErrors] = useState<Schemas['FileProblem'][]>();
+  const [refused, setRefused] = useState<Schemas['Problem']>();
   const interrupted = openFile(app.me).read();
-  const waiting = waitingRequests(errors);
+  const waiting = waitingRequests(refused?.errors);
   const check = async (fields: Fields, form: FormData): Promise<void> => {
     const file = form.get('file') as File;
     const body = {
@@ -50,7 +58,7 @@ export function PayFile(): VNode {
     await review(file.name, body);
   };
   const review = async (name: string, body: Checked['body'], refusal?: unknown): Promise<void> => {
-    setErrors(undefined);
+    setRefused(undefined);
     const accepting = acceptingAfter();
     try {
       const dryRun = await accepting((accept) =>
@@ -61,7 +69,7 @@ export function PayFile(): VNode {
     } catch (error) {
       setChecked(undefined);
       if (!problemOf(error)?.errors?.length) throw error;
-      setErrors(problemOf(error)!.errors);
+      setRefused(problemOf(error));
     }
   };
   return (
@@ -95,8 +103,12 @@ export function PayFile(): VNode {
             </div>
           )}
         </Loaded>
-        <PayeeOffer addresses={errors?.flatMap((error) => error.recipient ?? []) ?? []} />
-        <FileProblems kind="error" of={errors?.filter((error) => !waiting.includes(error))} />
+        <PayeeOffer addresses={refused?.recipients ?? []} />
+        <FileProblems
+          kind="error"
+          of={refused?.errors?.filter((error) => !waiting.includes(error))}
+          unlisted={unlistedIn(refused)}
+        />
       </div>
     </>
   );

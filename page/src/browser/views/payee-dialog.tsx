@@ -9,7 +9,7 @@ import { useAction } from '../ui/hooks.ts';
 import { Dialog, Failure, Notice, type Parent } from '../ui/layout.tsx';
 import { counted } from '../ui/text.tsx';
 import { adviceOf, sentences } from '../ui/wording.ts';
-import { FileProblems } from './file-parts.tsx';
+import { FileProblems, unlistedIn } from './file-parts.tsx';
 import { GroupedEdits, WaitingPayments } from './payee-edits.tsx';
 
 type Review = Schemas['PayeeReview'];
@@ -24,15 +24,15 @@ export function ProposalDialog({ title, read, children, onClose }: ProposalForm 
   const { api } = useApp();
   const [review, setReview] = useState<Review>();
   const [result, setResult] = useState<Review>();
-  const [errors, setErrors] = useState<Schemas['FileProblem'][]>();
+  const [refused, setRefused] = useState<Schemas['Problem']>();
   const check = async (fields: Fields, form: FormData): Promise<void> => {
-    setErrors(undefined);
+    setRefused(undefined);
     const body = { ...(await read(fields, form)), dryRun: true };
     try {
       setReview(await api.call('post', '/v1/payee-proposals', { body }));
     } catch (error) {
       if (body.file === undefined || !problemOf(error)?.errors?.length) throw withoutLines(error);
-      setErrors(problemOf(error)!.errors);
+      setRefused(problemOf(error));
     }
   };
   const step = result ? 'Proposal sent' : review ? 'Review proposal' : title;
@@ -43,7 +43,7 @@ export function ProposalDialog({ title, read, children, onClose }: ProposalForm 
           <Form submit="Review proposal" onSubmit={check} onCancel={onClose}>
             {children}
           </Form>
-          <FileProblems kind="error" of={errors} />
+          <FileProblems kind="error" of={refused?.errors} unlisted={unlistedIn(refused)} />
         </div>
         {review && !result && (
           <Confirmation review={review} onSent={setResult} onBack={() => setReview(undefined)} onClose={onClose} />

@@ -1,6 +1,8 @@
+import { MAX_PAYEES } from '@quorum-operator/common/api/payees.ts';
 import type { Doubt } from '@quorum-operator/common/contracts/doubts.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { busy, conflict, failed, forbidden, notFound } from './kinds.ts';
+import { listedErrors } from './listed.ts';
 import type { RpcError } from './rpc-error.ts';
 
 export interface ApprovalRule {
@@ -154,13 +156,19 @@ export const tooManyApprovals = (limit: number, what = 'transfers'): RpcError =>
 export const noSuchRecord = (what: string, action: string): RpcError =>
   notFound('not_found', `${what} does not exist`, action);
 
-export const fileRefused = (errors: readonly FileProblem[]): RpcError =>
-  failed(
+export function fileRefused(errors: readonly FileProblem[]): RpcError {
+  const [count, listed] = listedErrors(errors);
+  const recipients = [...new Set(errors.flatMap(({ recipient }) => recipient ?? []))].slice(0, MAX_PAYEES);
+  return failed(
     'file_refused',
-    `the payment file has ${errors.length === 1 ? 'an error' : `${errors.length} errors`}; this request signed nothing`,
+    `the payment file has ${count}; this request signed nothing`,
     'Resolve the errors, and try again.',
-    { errors },
+    {
+      ...listed,
+      ...(recipients.length > 0 && { recipients }),
+    },
   );
+}
 
 export const tooManyFiles = (): RpcError =>
   busy('too_many_files', 'this gateway is busy with other payment files', 'Send the file again in a few seconds.');

@@ -52,7 +52,7 @@ const requiredOf = ({ status }: QuorumState): number => status.record.required |
 export async function openProposal(transaction: QuorumTransaction, edits: readonly PayeeEdit[]): Promise<Change> {
   const { queries, organization, signer, origin } = transaction;
   const lists = await editableLists(transaction);
-  assertAsReviewed(lists, edits);
+  await assertAsReviewed(lists, edits);
   const waiting = (await waitingChanges(queries, organization)).filter(({ kind }) => kind === 'payees');
   const proposal: Proposal = {
     kind: 'payees',
@@ -116,9 +116,9 @@ async function remainingEdits(
     return 'The proposer was disabled or deleted.';
   const current = new Map(lists.own.map(({ name, address }) => [name, address]));
   const open = (await editsOf(queries, id)).filter(({ name, address }) => !isSameAddress(current.get(name), address));
-  const problem = obstacleTo(lists, open);
+  const problem = await obstacleTo(lists, open);
   if (problem !== undefined) return `The payees have changed since the proposal: ${problem}.`;
-  return planEdits(lists, open).edits.length > 0 ? open : 'Another change has made all of these edits.';
+  return (await planEdits(lists, open)).edits.length > 0 ? open : 'Another change has made all of these edits.';
 }
 
 /** Records the confirmation of the transaction's actor. The last one stores the payees. */

@@ -7,6 +7,7 @@ import { tokenCall } from '../../adapters/geth/erc20.ts';
 import { privateDigest } from '../../adapters/geth/private-guard.ts';
 import { digitsOf } from '../../adapters/store/migrations/0035-approval-warnings.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import { mapPaced } from '../../base/paced.ts';
 import { SimilarReferences } from '../../base/similar-references.ts';
 import { isSamePayee, otherAddresses } from '../payees/past.ts';
 import type { OutcomeContext, ViewContext } from '../payments/context.ts';
@@ -61,20 +62,20 @@ const withReferences = (context: Context, requests: readonly Examined[]): Terms[
 const keyOf = ({ token, recipient, amount }: Terms): string => `${token} ${recipient} ${amount}`;
 
 /** Compares the rows of one file with each other. */
-export const similarRows: Detector = (context, requests) => {
+export const similarRows: Detector = async (context, requests) => {
   const doubts = requests.map((): Doubt[] => []);
   const rows = withReferences(context, requests).filter(({ line }) => line !== undefined);
   const byPayee = Map.groupBy(rows, (row) => keyOf({ ...row, recipient: [row.recipient, ...row.others].sort()[0]! }));
   for (const same of byPayee.values()) {
     if (same.length === 1) continue;
     const above = new SimilarReferences<Terms>();
-    for (const row of same) {
+    await mapPaced(same, (row) => {
       const [other] = above.find(row.reference);
       above.add(row);
-      if (other === undefined) continue;
+      if (other === undefined) return;
       const message = `This may pay an invoice twice. Line ${other.line} pays the same, and its reference "${other.reference}" is similar to "${row.reference}".`;
       doubts[row.at]!.push({ reason: 'similar_reference', message });
-    }
+    });
   }
   return doubts;
 };

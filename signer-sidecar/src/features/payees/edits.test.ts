@@ -37,8 +37,8 @@ test.each<[string, RequestedPayee[], object[]]>([
     ],
     [{ name: 'Cargo', address: at(3) }],
   ],
-])('plans the edits of %s', (_, requested, edits) => {
-  const { errors, edits: planned } = plan(...requested);
+])('plans the edits of %s', async (_, requested, edits) => {
+  const { errors, edits: planned } = await plan(...requested);
   expect({ errors, edits: planned }).toEqual({ errors: [], edits });
 });
 
@@ -54,31 +54,31 @@ test.each<[string, RequestedPayee[], string]>([
   ['an empty address', [{ ...BOLT, address: '' }], 'invalid_address'],
   ['a wrong checksum', [{ name: 'Cargo', address: `0xAB${'ab'.repeat(19)}` }], 'invalid_address'],
   ['an address without 0x', [{ name: 'Cargo', address: 'ab'.repeat(20) }], 'invalid_address'],
-  ...['', '---', 'Car\u200bgo', 'Car\0go', 'Cargo\ud800', 'Cargo 0xab12', 'x'.repeat(71)].map(
+  ...['', '---', 'Car\u200bgo', 'Car\0go', 'Cargo\ud800', 'Cargo 0xab12', 'x'.repeat(71), '\ufdfa'.repeat(15)].map(
     (name): [string, RequestedPayee[], string] => [
       `the name ${JSON.stringify(name)}`,
       [{ name, address: at(3) }],
       'invalid_name',
     ],
   ),
-])('refuses %s', (_, requested, reason) => {
-  expect(plan(...requested).errors).toMatchObject([{ reason, line: requested.length }]);
+])('refuses %s', async (_, requested, reason) => {
+  expect((await plan(...requested)).errors).toMatchObject([{ reason, line: requested.length }]);
 });
 
-test('counts both lists against the limit, and still allows a removal above it', () => {
+test('counts both lists against the limit, and still allows a removal above it', async () => {
   const many = (count: number, from: number) =>
     Array.from({ length: count }, (_, n) => ({ name: `Farm ${from + n}`, address: at(from + n) }));
   const full = { spec: many(1_000, 10), own: many(1_000, 5_000) };
-  expect(planEdits(full, [ACME]).errors).toMatchObject([{ reason: 'too_many_payees' }]);
-  expect(planEdits({ ...full, spec: many(2_000, 10) }, [{ name: 'Farm 5000' }]).errors).toEqual([]);
+  expect((await planEdits(full, [ACME])).errors).toMatchObject([{ reason: 'too_many_payees' }]);
+  expect((await planEdits({ ...full, spec: many(2_000, 10) }, [{ name: 'Farm 5000' }])).errors).toEqual([]);
 });
 
-test('edits that were shown as a new payee never become a change of address', () => {
-  const { edits } = plan({ name: 'Cargo', address: at(3) });
+test('edits that were shown as a new payee never become a change of address', async () => {
+  const { edits } = await plan({ name: 'Cargo', address: at(3) });
   const withOwn = (name: string) => ({ ...lists, own: withEdits(lists.own, [{ name, address: at(4) }]) });
-  expect(obstacleTo(withOwn('Delta'), edits)).toBeUndefined();
-  expect(obstacleTo(withOwn('Cargo'), edits)).toBeDefined();
-  expect(obstacleTo(withOwn('cargo'), edits)).toBeDefined();
+  expect(await obstacleTo(withOwn('Delta'), edits)).toBeUndefined();
+  expect(await obstacleTo(withOwn('Cargo'), edits)).toBeDefined();
+  expect(await obstacleTo(withOwn('cargo'), edits)).toBeDefined();
 });
 
 test.each([

@@ -5,7 +5,9 @@ import type { PayeeEdit } from '@quorum-operator/common/contracts/payees.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { payeeAddress, payeeBook, payeeKey, payeesProblem } from '@quorum-operator/common/policies/payees.ts';
 import { getAddress, isAddress } from 'ethers';
+import { mapPaced, paced } from '../../base/paced.ts';
 import { isSameAddress, mergePayees, rivalsIn } from './merge.ts';
+import { MAX_TEXT_LENGTH } from './names.ts';
 
 export interface PayeeLists {
   readonly spec: readonly Payee[];
@@ -38,13 +40,13 @@ export function withEdits(own: readonly Payee[], edits: readonly PayeeEdit[]): P
   return [...own.filter(({ name }) => !edited.has(name)), ...addedBy(edits)];
 }
 
-export function planEdits({ spec, own }: PayeeLists, requested: readonly RequestedPayee[]): PayeePlan {
-  const [inSpec, inOwn] = [finderOf(spec), finderOf(own)];
+export async function planEdits({ spec, own }: PayeeLists, requested: readonly RequestedPayee[]): Promise<PayeePlan> {
+  const [inSpec, inOwn] = [await paced(() => finderOf(spec)), await paced(() => finderOf(own))];
   const errors: FileProblem[] = [];
   const seen = new Map<string, RequestedPayee>();
   const lines = new Map<PayeeEdit, number | undefined>();
   let unchanged = 0;
-  for (const entry of requested) {
+  await mapPaced(requested, (entry) => {
     const { line, address } = entry;
     // Pasted text and wrapped cells have no-break spaces and line breaks.
     const typed = entry.name.replace(/\s+/g, ' ').trim();
@@ -55,20 +57,20 @@ export function planEdits({ spec, own }: PayeeLists, requested: readonly Request
       (address === undefined ? !current && removalProblem(name, declared) : entryProblem({ name, address })) ||
       (earlier && !isSameAddress(earlier.address, address) && repetition(name, earlier));
     if (problem) errors.push({ line, ...problem });
-    if (problem || earlier) continue;
+    if (problem || earlier) return;
     seen.set(payeeKey(name), entry);
     if (isSameAddress((current ?? declared)?.address, address)) unchanged += 1;
     else lines.set({ name, address: address && getAddress(address), formerAddress: current?.address }, line);
-  }
+  });
   const edits = [...lines.keys()].sort((one, other) => (one.name < other.name ? -1 : 1));
   const after = withEdits(own, edits);
-  const [specRivals, ownRivals] = [rivalsIn(spec), rivalsIn(after)];
-  for (const [{ name, address }, line] of lines) {
-    if (address === undefined) continue;
+  const [specRivals, ownRivals] = [await paced(() => rivalsIn(spec)), await paced(() => rivalsIn(after))];
+  await mapPaced(lines, ([{ name, address }, line]) => {
+    if (address === undefined) return;
     const [declared] = specRivals({ name, address });
-    const rival = declared ?? ownRivals({ name, address })[0];
+    const [rival] = declared ? [declared] : ownRivals({ name, address });
     if (rival) errors.push({ line, ...conflict({ name, address }, rival, rival === declared) });
-  }
+  });
   if (after.length > own.length && Math.max(after.length, mergePayees(spec, after).payees.length) > MAX_PAYEES)
     errors.push({
       reason: 'too_many_payees',
@@ -79,8 +81,8 @@ export function planEdits({ spec, own }: PayeeLists, requested: readonly Request
 }
 
 /** Returns the reason why edits that were planned for earlier lists would now fail, or would do something else. */
-export function obstacleTo(lists: PayeeLists, planned: readonly PayeeEdit[]): string | undefined {
-  const { edits, errors } = planEdits(lists, planned);
+export async function obstacleTo(lists: PayeeLists, planned: readonly PayeeEdit[]): Promise<string | undefined> {
+  const { edits, errors } = await planEdits(lists, planned);
   const shown = new Set(planned.map(sortedJson));
   const other = edits.find((edit) => !shown.has(sortedJson(edit)));
   return errors[0]?.message ?? (other && `${JSON.stringify(other.name)} is no longer as it was shown`);
@@ -101,7 +103,9 @@ function entryProblem({ name, address }: Payee): FileProblem | undefined {
   }
   const issue = payeeSchema.shape.name.safeParse(name).error?.issues[0];
   const rule = issue && (issue.code === 'custom' ? issue.message : `must have 1 to ${MAX_NAME_LENGTH} characters`);
-  const fault = name.isWellFormed() ? rule : 'has an incomplete character';
+  // Names are compared in this form, in which one ligature can be 18 characters.
+  const expansion = name.normalize('NFKD').length > MAX_TEXT_LENGTH && 'has too many ligatures or accents';
+  const fault = name.isWellFormed() ? (rule ?? expansion) : 'has an incomplete character';
   const message = fault ? `the name ${fault}` : payeesProblem([{ name, address }]);
   return message ? { column: 'name', reason: 'invalid_name', message, action: 'Type the name again.' } : undefined;
 }

@@ -39,13 +39,20 @@ export const isSameAddress = (one: string | undefined, other: string | undefined
 
 export const payeeIdentity = ({ name, address }: Payee): string => address.toLowerCase() + payeeKey(name);
 
-/** Returns a function that finds the other payees in `list` that have a payee's address, or a name that looks like its name. */
-export function rivalsIn(list: readonly Payee[]): (payee: Payee) => Payee[] {
+/**
+ * Returns a function that finds the other payees in `list` that have a payee's address, or a name that looks like its name.
+ * It finds them one by one, because every row of a sheet can be a rival of every other.
+ */
+export function rivalsIn(list: readonly Payee[]): (payee: Payee) => Generator<Payee, void> {
   const index = new Map<string, Payee[]>();
   for (const payee of list) for (const key of keysOf(payee)) index.get(key)?.push(payee) ?? index.set(key, [payee]);
-  return (payee) => {
-    const alike = new Set(keysOf(payee).flatMap((key) => index.get(key) ?? []));
-    return [...alike].filter((other) => payeeIdentity(other) !== payeeIdentity(payee));
+  return function* (payee) {
+    const seen = new Set<Payee>([payee]);
+    for (const key of keysOf(payee))
+      for (const other of index.get(key) ?? []) {
+        if (!seen.has(other) && payeeIdentity(other) !== payeeIdentity(payee)) yield other;
+        seen.add(other);
+      }
   };
 }
 
@@ -53,7 +60,7 @@ export function rivalsIn(list: readonly Payee[]): (payee: Payee) => Payee[] {
 export function mergePayees(spec: readonly Payee[], own: readonly Payee[]): MergedPayees {
   const rivalsOf = rivalsIn(spec);
   const conflicts = own.flatMap((organization) =>
-    rivalsOf(organization).map((rival) => ({ organization, spec: rival })),
+    [...rivalsOf(organization)].map((rival) => ({ organization, spec: rival })),
   );
   const conflicting = new Set(conflicts.flatMap((conflict) => [conflict.organization, conflict.spec]));
   const declared = new Set(spec.map(payeeIdentity));

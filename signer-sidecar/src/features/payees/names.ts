@@ -23,8 +23,11 @@ export interface PayeeContext {
   readonly moment?: Moment | undefined;
 }
 
+/** Of a name as it is typed. A longer text is not normalized, which can take quadratic time. */
+export const MAX_TEXT_LENGTH = 256;
+
 /** An address or a payee's name, for `recipientOf`. */
-export const recipientText = z.string().min(1).max(256);
+export const recipientText = z.string().min(1).max(MAX_TEXT_LENGTH);
 
 const NO_PAYEES = payeeBook();
 
@@ -52,6 +55,11 @@ export const payeeName = (context: PayeeContext, recipient: string | undefined):
  * @throws RpcError that names `field`
  */
 export function recipientOf(context: PayeeContext, text: string, field: string, suggests = false): string {
+  if (text.length > MAX_TEXT_LENGTH)
+    throw invalidParams(`${field}: must have at most ${MAX_TEXT_LENGTH} characters`, {
+      field,
+      action: "Give only the address or the payee's name.",
+    });
   if (ADDRESS_LIKE.test(text)) return checked(text, field);
   const book = loadedPayees(context);
   const { conflicting } = context.policies?.engine.snapshot()?.ownPayees ?? {};

@@ -10,13 +10,14 @@ import { z } from 'zod';
 import type { Caller } from '../../base/caller.ts';
 import { payeesRefused, throwDatabaseError } from '../../base/errors.ts';
 import { inOrder } from '../../base/file-problems.ts';
+import { mapPaced, paced } from '../../base/paced.ts';
 import { type RestRequest, type RestResponse, type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import { type KnownAddresses, payeeKeyOf, payeeWarnings } from './edit-warnings.ts';
 import { type PayeeLists, planEdits, type RequestedPayee, withEdits } from './edits.ts';
 import { mergePayees } from './merge.ts';
 import { assertAsReviewed } from './proposals.ts';
-import { MAX_ROWS, readPayeeSheet } from './sheet.ts';
+import { MAX_ROWS, type PayeeSheet, readPayeeSheet } from './sheet.ts';
 
 /** The administrators' vote on proposals. Each method throws RpcError. */
 export interface ProposalVotes {
@@ -57,10 +58,10 @@ const proposalBody = z
   );
 type ProposalBody = z.output<typeof proposalBody>;
 
-function requestedIn(
+async function requestedIn(
   { payees = [], remove = [], edits = [], file }: ProposalBody,
   chainId: bigint,
-): ReturnType<typeof readPayeeSheet> {
+): Promise<PayeeSheet> {
   if (file !== undefined) return readPayeeSheet(Buffer.from(file, 'base64'), chainId);
   const entries: RequestedPayee[] = [...edits, ...payees, ...remove.map((name) => ({ name }))];
   const requested = entries.map(({ name, address }, at) => ({
@@ -83,15 +84,20 @@ async function propose(
 
   // 2. The review takes no lock, so that it delays no vote.
   const lists = await votes.editableLists();
-  if (body.edits !== undefined) assertAsReviewed(lists, body.edits);
-  const sheet = requestedIn(body, chainId);
-  const { edits, unchanged, errors } = planEdits(lists, sheet.requested);
+  if (body.edits !== undefined) await assertAsReviewed(lists, body.edits);
+  const sheet = await requestedIn(body, chainId);
+  const { edits, unchanged, errors } = await planEdits(lists, sheet.requested);
   if (errors.length + sheet.errors.length > 0) throw payeesRefused(inOrder([...errors, ...sheet.errors]));
-  const [before, after] = [lists.own, withEdits(lists.own, edits)].map((own) => mergePayees(lists.spec, own).payees);
-  const warnings = [...payeeWarnings(before!, after!, lists.known)].map(([name, { reason, text }]) => ({
-    reason,
-    message: `${payeeKeyOf(name)}: ${text}`,
-  }));
+  const [before, after] = await mapPaced(
+    [lists.own, withEdits(lists.own, edits)],
+    (own) => mergePayees(lists.spec, own).payees,
+  );
+  const warnings = [...(await paced(() => payeeWarnings(before!, after!, lists.known)))].map(
+    ([name, { reason, text }]) => ({
+      reason,
+      message: `${payeeKeyOf(name)}: ${text}`,
+    }),
+  );
   const review: PayeeReview = {
     edits,
     unchanged,

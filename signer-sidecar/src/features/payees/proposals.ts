@@ -29,8 +29,8 @@ export function assertFewEdits(edits: number): void {
 }
 
 /** @throws RpcError if edits that were planned for earlier lists would now fail, or would do something else */
-export function assertAsReviewed(lists: PayeeLists, edits: readonly PayeeEdit[]): void {
-  const problem = obstacleTo(lists, edits);
+export async function assertAsReviewed(lists: PayeeLists, edits: readonly PayeeEdit[]): Promise<void> {
+  const problem = await obstacleTo(lists, edits);
   if (problem !== undefined)
     throw changeRefused(`the payees have changed since the review: ${problem}`, 'Review the proposal again.');
 }

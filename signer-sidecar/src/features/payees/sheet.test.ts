@@ -5,9 +5,9 @@ import { readPayeeSheet } from './sheet.ts';
 const ADDRESS = `0x${'ac'.repeat(20)}`;
 const read = (text: string | Buffer) => readPayeeSheet(Buffer.from(text), 1337n);
 
-function reasonsOf(text: string | Buffer): string[] {
+async function reasonsOf(text: string | Buffer): Promise<string[]> {
   try {
-    return read(text).errors.map(({ reason }) => reason);
+    return (await read(text)).errors.map(({ reason }) => reason);
   } catch (error) {
     const { reason, errors } = (error as { data: { reason: string; errors: { reason: string }[] } }).data;
     return [reason, ...errors.map((each) => each.reason)];
@@ -28,16 +28,16 @@ test.each<[string, string | Buffer]>([
   ['a repeated header', `address,name\naddress,name\n${ADDRESS},Müller KG`],
   ['Windows-1252', Buffer.from(`name,address\nMüller KG,${ADDRESS}`, 'latin1')],
   ['UTF-16', Buffer.from(`\ufeffname\taddress\r\nMüller KG\t${ADDRESS}`, 'utf16le')],
-])('reads a file with %s', (_, file) => {
-  expect(read(file)).toMatchObject({ requested: [{ name: 'Müller KG', address: ADDRESS }], errors: [] });
+])('reads a file with %s', async (_, file) => {
+  expect(await read(file)).toMatchObject({ requested: [{ name: 'Müller KG', address: ADDRESS }], errors: [] });
 });
 
-test.each(['=Sum AG', 'Smith, Jones "SJ"', 'A;+B', "'t Hoekje"])('reads the name %s from an export', (name) => {
-  expect(read(`address,name\n${ADDRESS},${csvCell(name)}`).requested).toMatchObject([{ name }]);
+test.each(['=Sum AG', 'Smith, Jones "SJ"', 'A;+B', "'t Hoekje"])('reads the name %s from an export', async (name) => {
+  expect((await read(`address,name\n${ADDRESS},${csvCell(name)}`)).requested).toMatchObject([{ name }]);
 });
 
-test('only the action removes a payee, and an empty address does not', () => {
-  expect(read(`name,address,action\nAcme,${ADDRESS},Remove\nBolt,,`).requested).toEqual([
+test('only the action removes a payee, and an empty address does not', async () => {
+  expect((await read(`name,address,action\nAcme,${ADDRESS},Remove\nBolt,,`)).requested).toEqual([
     { line: 2, name: 'Acme' },
     { line: 3, name: 'Bolt', address: '' },
   ]);
@@ -55,8 +55,8 @@ test.each<[string, string | Buffer, string[]]>([
   ['a misread encoding', `name,address\nMÃ¼ller,${ADDRESS}`, ['invalid_name']],
   ['a failed formula', `name,address\n#REF!,${ADDRESS}`, ['invalid_name']],
   ['an unknown action', `name,address,action\nAcme,${ADDRESS},remvoe`, ['invalid_action']],
-])('refuses a file with %s', (_, file, reasons) => {
-  expect(reasonsOf(file)).toEqual(reasons);
+])('refuses a file with %s', async (_, file, reasons) => {
+  expect(await reasonsOf(file)).toEqual(reasons);
 });
 
 test.each([
@@ -64,16 +64,16 @@ test.each([
   ['Lieferant;Adresse', 'Line 1 has "Lieferant", "Adresse"'],
   ['Lieferant;Address;Action', 'no column for the name, only "Lieferant", "Address", "Action"'],
   ['Supplier;Vendor;Address', '2 columns for the name: "Supplier", "Vendor"'],
-])('names the cells of the unusable header %j', (header, cells) => {
+])('names the cells of the unusable header %j', async (header, cells) => {
   const errors = [expect.objectContaining({ message: expect.stringContaining(cells) })];
-  expect(() => read(`${header}\nAcme;${ADDRESS}`)).toThrow(
+  await expect(read(`${header}\nAcme;${ADDRESS}`)).rejects.toThrow(
     expect.objectContaining({ data: expect.objectContaining({ errors }) }),
   );
 });
 
-test("refuses the rows of Safe's address book that are for another chain, with their lines", () => {
+test("refuses the rows of Safe's address book that are for another chain, with their lines", async () => {
   const rows = ['1337', '1', '0x539', '', 'gno'].map((chain, n) => `${ADDRESS},Payee ${n},${chain}`);
-  const { requested, errors } = read(['address,name,chainId', ...rows].join('\n'));
+  const { requested, errors } = await read(['address,name,chainId', ...rows].join('\n'));
   expect(requested.map(({ line }) => line)).toEqual([2, 4, 5]);
   expect(errors).toMatchObject([3, 6].map((line) => ({ line, column: 'chainId', reason: 'other_chain' })));
 });

@@ -1,13 +1,15 @@
 /** Reads the payees of a spreadsheet. No row that may be a payee is skipped. */
-import { MAX_PAYEES } from '@quorum-operator/common/api/payees.ts';
+import { MAX_NAME_LENGTH, MAX_PAYEES } from '@quorum-operator/common/api/payees.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { otherChains } from '../../base/chain-column.ts';
 import { payeesRefused, RpcError } from '../../base/errors.ts';
 import { quoted } from '../../base/file-problems.ts';
 import { type Header, isNameOf, readHeader } from '../../base/header.ts';
+import { mapPaced } from '../../base/paced.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
 import { MISREAD_UTF8, readTable, type Table, type TableRecord } from '../../base/table.ts';
 import type { RequestedPayee } from './edits.ts';
+import { MAX_TEXT_LENGTH } from './names.ts';
 
 /** Leaves room to replace every payee. */
 export const MAX_ROWS: number = 2 * MAX_PAYEES;
@@ -28,17 +30,19 @@ const HEADER: Header<'name' | 'address' | 'action'> = {
 };
 const ADDRESS = /0x[0-9a-f]{40}/i;
 
-function tableOf(bytes: Buffer): Table {
-  try {
-    return readTable(bytes, HEADER);
-  } catch (error) {
-    throw error instanceof RpcError ? payeesRefused(error.data.errors as FileProblem[]) : error;
-  }
+export interface PayeeSheet {
+  readonly requested: RequestedPayee[];
+  readonly errors: FileProblem[];
 }
 
 /** @throws RpcError payees_refused if no row can be read */
-export function readPayeeSheet(bytes: Buffer, chainId: bigint): { requested: RequestedPayee[]; errors: FileProblem[] } {
-  const table = tableOf(bytes);
+export const readPayeeSheet = (bytes: Buffer, chainId: bigint): Promise<PayeeSheet> =>
+  readTable(bytes, HEADER, (table) => payeesIn(table, chainId)).catch((error: unknown) => {
+    const isOfTable = error instanceof RpcError && error.data.reason === 'file_refused';
+    throw isOfTable ? payeesRefused(error.data.errors as FileProblem[]) : error;
+  });
+
+async function payeesIn(table: Table, chainId: bigint): Promise<PayeeSheet> {
   const { titles, header, records } = table;
   const { columns, errors } = readHeader(HEADER, header);
   if (errors.length > 0) throw payeesRefused(errors);
@@ -52,7 +56,8 @@ export function readPayeeSheet(bytes: Buffer, chainId: bigint): { requested: Req
   if (rows.length > MAX_ROWS)
     throw refusal('too_many_rows', `the file has more than ${MAX_ROWS.toLocaleString('en')} rows`, 'Split the file.');
   const foreign = new Map(otherChains(table, chainId).map((problem) => [problem.line, problem]));
-  const read = rows.map((row) => foreign.get(row.line) ?? rowOf(row, columns));
+  if (foreign.has(header.line)) throw payeesRefused([...foreign.values()]);
+  const read = await mapPaced(rows, (row) => foreign.get(row.line) ?? rowOf(row, columns));
   return { requested: read.filter((row) => 'name' in row), errors: read.filter((row) => 'reason' in row) };
 }
 
@@ -65,6 +70,14 @@ function rowOf({ line, cells }: TableRecord, columns: readonly (string | undefin
       reason: 'malformed',
       message: "the row's cells do not match the header",
       action: 'Put quotation marks around a cell that contains the separator, and remove any others.',
+    };
+  if (typed.length > MAX_TEXT_LENGTH)
+    return {
+      line,
+      column: 'name',
+      reason: 'invalid_name',
+      message: `the name must have 1 to ${MAX_NAME_LENGTH} characters`,
+      action: 'Type the name again.',
     };
   if (typed.includes('\ufffd') || FORMULA_ERROR.test(typed) || MISREAD_UTF8.test(typed))
     return {

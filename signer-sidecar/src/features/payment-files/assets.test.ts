@@ -20,13 +20,13 @@ test.each([
   ['Invoice currency', 'EUR|JPY', 'EURT', ['warning 3']],
   ['', 'JPY', 'EURT', ['warning 2']],
   ['clerk', 'Bob|Ron', 'EURT', []],
-])('judges the column "%s" with %s, paid in %s, as %j', (header, cells, symbol, expected) => {
+])('judges the column "%s" with %s, paid in %s, as %j', async (header, cells, symbol, expected) => {
   const lines = [
     `recipient,amount,${header},reference`,
     ...cells.split('|').map((cell, at) => `Acme,1,${cell},r${at}`),
   ];
   const paid = { token: /^[A-Z]/.test(symbol) ? TOKEN : undefined, symbol };
-  const { rows } = readSheet(Buffer.from(lines.join('\n')), 1337n);
+  const { rows } = await readSheet(Buffer.from(lines.join('\n')), 1337n);
 
   const { errors, warnings } = compareAssets(rows.map(({ line, assets = [] }) => ({ line, cells: assets, ...paid })));
 

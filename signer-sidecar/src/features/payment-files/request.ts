@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { parseAmount } from '../../base/amount.ts';
 import { invalidParams, RpcError } from '../../base/errors.ts';
 import { quoted, unreadable } from '../../base/file-problems.ts';
+import { mapPaced } from '../../base/paced.ts';
 import { newReference } from '../../base/reference.ts';
 import { address, requiredReason } from '../../base/rest-shared.ts';
 import type { Account } from '../accounts/accounts.ts';
@@ -102,12 +103,12 @@ export interface ParsedFile extends Omit<Sheet, 'rows'> {
   readonly rows: readonly FileRow[];
 }
 
-export function sheetOf({ file, rows = [], decimalMark }: FileBody, chainId: bigint): Sheet {
+export async function sheetOf({ file, rows = [], decimalMark }: FileBody, chainId: bigint): Promise<Sheet> {
   const token = rows.some((row) => row.token) ? '' : undefined;
   const sheet =
     file === undefined
       ? { rows: rows.map((row, at) => ({ line: at + 1, token, ...row })), errors: [], warnings: [] }
-      : readSheet(Buffer.from(file, 'base64'), chainId, decimalMark);
+      : await readSheet(Buffer.from(file, 'base64'), chainId, decimalMark);
   if (sheet.rows.length + sheet.errors.length > 0) return sheet;
   throw unreadable('no_rows', 'the file has no payments', 'Add a row below the header.');
 }
@@ -119,7 +120,7 @@ export async function parseFile(context: TransferContext, body: FileBody, sheet:
   const rows: FileRow[] = [];
   const references: Pick<FileRow, 'line' | 'reference'>[] = [];
   const assets: PaidAsset[] = [];
-  for (const row of sheet.rows) {
+  await mapPaced(sheet.rows, (row) => {
     const { line } = row;
     const cell = <T>(column: Column, parse: (text: string) => T): T | undefined => {
       const text = row[column];
@@ -142,10 +143,10 @@ export async function parseFile(context: TransferContext, body: FileBody, sheet:
     const reference = cell('reference', referenceOf);
     if (reference !== undefined) references.push({ line, reference });
     if (terms) assets.push({ line, cells: row.assets ?? [], token: terms.token, symbol: terms.unit?.symbol });
-    if (!terms || !recipient || !amount || !reference) continue;
+    if (!terms || !recipient || !amount || !reference) return;
     const { token, privacy, sendReference } = terms;
     rows.push({ line, account, token, recipient, amount, reference, sendReference, privacy });
-  }
+  });
   if (sumOf(rows) > MaxUint256)
     throw unreadable(
       'invalid_amount',

@@ -57,7 +57,7 @@ export function paymentFileRoutes(context: FileContext): RestRoute[] {
         await context.policies?.confirmed.load();
         const caller = context.policies?.confirmed.begin(sender) ?? sender;
         const { dryRun, wait, run } = body;
-        const sheet = sheetOf(body, BigInt(context.chainConfig.chainId));
+        const sheet = await sheetOf(body, BigInt(context.chainConfig.chainId));
         return respond(sheet.rows.length, async () => {
           const file = await parseFile(context, body, sheet);
           const { account, rows } = file;

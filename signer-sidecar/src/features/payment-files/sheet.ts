@@ -6,6 +6,7 @@ import { isChainColumn, otherChains } from '../../base/chain-column.ts';
 import { fileRefused } from '../../base/errors.ts';
 import { quoted, unreadable } from '../../base/file-problems.ts';
 import { isNameOf, plainName, readHeader } from '../../base/header.ts';
+import { mapPaced, paced } from '../../base/paced.ts';
 import { FORMULA_ERROR } from '../../base/reference.ts';
 import { MISREAD_UTF8, readTable, type Table, type TableRecord, tooManyRows } from '../../base/table.ts';
 import { type AssetCell, assetColumnsOf } from './assets.ts';
@@ -31,10 +32,12 @@ const EXPORT_COLUMNS = ['amountdecimal', 'amounttext', 'decimals', 'policyversio
 const TOTAL = /^((grand |sub-?)?total(s|e|t)?|totaal|(gesamt)?summe|gesamt|sum(m?a)?|somme|合計|合计)( ?\(.*\))? ?:?$/i;
 
 /** @throws RpcError file_refused if no row can be read */
-export function readSheet(bytes: Buffer, chainId: bigint, decimalMark?: DecimalMark): Sheet {
-  const table = readTable(bytes, PAYMENT_HEADER);
+export const readSheet = (bytes: Buffer, chainId: bigint, decimalMark?: DecimalMark): Promise<Sheet> =>
+  readTable(bytes, PAYMENT_HEADER, (table) => paymentsIn(table, chainId, decimalMark));
+
+async function paymentsIn(table: Table, chainId: bigint, decimalMark: DecimalMark | undefined): Promise<Sheet> {
   const columns = columnsOf(table);
-  const assetColumns = assetColumnsOf(table, columns);
+  const assetColumns = await paced(() => assetColumnsOf(table, columns));
   const formatOf = (rows: readonly Cells[]): NumberFormat =>
     numberFormat(
       rows.map(({ amount }) => amount),
@@ -50,17 +53,17 @@ export function readSheet(bytes: Buffer, chainId: bigint, decimalMark?: DecimalM
   const errors = [...table.titles.map(cellsOf).flatMap(aboveHeader), ...otherChains(table, chainId)];
   const payments: Cells[] = [];
   const totals: Cells[] = [];
-  for (const record of table.records) {
+  await mapPaced(table.records, (record) => {
     const row = cellsOf(record);
-    if (REQUIRED.every((column) => isNameOf(PAYMENT_HEADER[column], row[column]))) continue;
+    if (REQUIRED.every((column) => isNameOf(PAYMENT_HEADER[column], row[column]))) return;
     const damage = damageOf(table, record, columns.indexOf('amount'));
     const format = record === table.records.at(-1) ? formatOf(payments) : undefined;
     if (damage !== undefined) errors.push(damage);
     else (isTotal(row, record, payments, format) ? totals : payments).push(row);
-  }
+  });
   if (payments.length > MAX_FILE_ROWS) throw tooManyRows();
-  const read = formatOf(payments);
-  const rows = payments.map((row) => {
+  const read = await paced(() => formatOf(payments));
+  const rows = await mapPaced(payments, (row) => {
     const taken = (column: Column, value: string | FileProblem): string | undefined => {
       if (typeof value === 'string') return value;
       errors.push({ line: row.line, column, ...value });

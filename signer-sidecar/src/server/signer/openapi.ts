@@ -28,7 +28,14 @@ const problemSchema = z
       .optional()
       .meta({ description: 'Set for reference_conflict: the state of the payment that has the reference.' }),
     matches: matchesField,
-    errors: z.array(fileProblem).optional().meta({ description: 'Set for file_refused.' }),
+    errors: z.array(fileProblem).optional().meta({
+      description: 'Set for file_refused and payees_refused: the first 100 errors, and the first of each further kind.',
+    }),
+    errorCount: z.int().optional().meta({ description: 'The number of errors, with those that are not listed.' }),
+    recipients: z
+      .array(z.string())
+      .optional()
+      .meta({ description: "With file_refused, up to 2,000 addresses that a token rule's recipients lack." }),
     outcome: z
       .string()
       .optional()
