@@ -5,10 +5,11 @@ import { command, type Runnable } from '../base/command-line.ts';
 import { outputOption } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
+import { explainMissingRoute, type GatewayClient } from '../gateway/client.ts';
 import { signerGatewayOptions, withGateway } from '../gateway/options.ts';
 import { readPage } from '../gateway/pages.ts';
 import { proofOptions, withProof } from '../gateway/proof.ts';
-import type { Balances, User } from '../gateway/responses.ts';
+import type { User } from '../gateway/responses.ts';
 import { withName } from './parties.ts';
 
 interface Account {
@@ -21,6 +22,7 @@ interface Account {
     readonly missingTransactions?: number;
     readonly held?: Tally;
     readonly beyondRecall?: Tally;
+    readonly unfreeze?: { readonly changeId: string; readonly confirmed: number; readonly required: number };
     readonly later?: readonly { readonly since: string; readonly by: User; readonly reason?: string }[];
   };
   readonly cancelled?: Tally;
@@ -42,35 +44,70 @@ const PERMISSIONS =
 
 export const freeze: Runnable = command({
   name: 'freeze',
-  usage: ['ACCOUNT [options]'],
-  description: `Stop all signing for an account, given by name or address. Once the command succeeds, no gateway signs or sends anything for a user. The command shows which signed transactions the signer holds, and which are beyond recall because a node may have them. Only --cancel-held needs your password or session.
+  usage: ['ACCOUNT [options]', '--all [options]'],
+  description: `Stop all signing for an account, given by name or address, or for every account. Once the command succeeds, no gateway signs or sends anything for a user. The command shows which signed transactions the signer holds, and which are beyond recall because a node may have them. Only --cancel-held needs your password or session.
 
 ${PERMISSIONS}`,
   examples: {
+    'Freeze every account': '--all --reason "stolen laptop" -n demo-alpha --token-file token.jwt',
     'Freeze the account named default': 'default --reason "suspected fraud" -n demo-alpha --token-file token.jwt',
     'Also cancel its held transactions': 'default --cancel-held -n demo-alpha --token-file token.jwt',
   },
-  arguments: '<account>',
+  arguments: '[account]',
   options: {
+    '--all': 'Freeze every account of the signer',
     '--reason <TEXT>': 'Reason to record',
     '--cancel-held': 'Also cancel the signed transactions that no gateway has sent',
     ...outputOption,
     ...proofOptions,
     ...signerGatewayOptions,
   },
-  async run(values, [account = '']) {
-    const path = pathOf(account);
+  async run(values, [account]) {
+    if (Boolean(values.all) === (account !== undefined))
+      throw new Error('name one ACCOUNT, or pass --all to freeze every account. Nothing was frozen');
+    const path = account === undefined ? undefined : pathOf(account);
     const body = { reason: values.reason };
-    const changed = await withGateway(values, async (gateway) => {
+    await withGateway(values, async (gateway) => {
       // The freeze does not wait for a password.
-      const frozen = await gateway.call<Account>('POST', `${path}/freeze`, body);
-      if (!values['cancel-held']) return frozen;
-      return withProof(values, (proof) => gateway.call<Account>('POST', `${path}/cancel-held`, body, proof));
+      let accounts = path
+        ? [await gateway.call<Account>('POST', `${path}/freeze`, body)]
+        : await freezeAll(gateway, body);
+      if (values['cancel-held'])
+        accounts = await withProof(values, (proof) => cancelHeld(gateway, accounts, body, proof)).catch((error) => {
+          process.stderr.write(accounts.map(renderAccount).join(''));
+          throw error;
+        });
+      if (values.output === 'json') process.stdout.write(printableJson(path ? accounts[0] : { accounts }));
+      else process.stdout.write(accounts.map(renderAccount).join('') + (path ? await othersHint(gateway) : ''));
     });
-    process.stdout.write(values.output === 'json' ? printableJson(changed) : renderAccount(changed));
     return 0;
   },
 });
+
+async function freezeAll(gateway: GatewayClient, body: object): Promise<Account[]> {
+  const frozen = gateway.call<{ accounts: Account[] }>('POST', '/v1/accounts/freeze', body);
+  return (await frozen.catch(explainMissingRoute('freeze --all'))).accounts;
+}
+
+async function cancelHeld(
+  gateway: GatewayClient,
+  accounts: readonly Account[],
+  body: object,
+  proof: Record<string, string>,
+): Promise<Account[]> {
+  const changed: Account[] = [];
+  for (const { address } of accounts)
+    changed.push(await gateway.call<Account>('POST', `${pathOf(address)}/cancel-held`, body, proof));
+  return changed;
+}
+
+/** Returns a line about the accounts that can still sign. The freeze has succeeded even if they cannot be listed. */
+async function othersHint(gateway: GatewayClient): Promise<string> {
+  const list = await gateway.call<{ accounts: Account[] }>('GET', '/v1/accounts').catch(() => undefined);
+  const names = list?.accounts.filter(({ frozen }) => !frozen).map(({ name }) => name);
+  if (!names?.length) return '';
+  return `${printable(`Not frozen: ${names.join(', ')}. Freeze every account with: kubectl quorum freeze --all`)}\n`;
+}
 
 export const unfreeze: Runnable = command({
   name: 'unfreeze',
@@ -152,17 +189,21 @@ function renderAccount({ name, address, frozen, cancelled }: Account): string {
 const UNPROVEN_CANCELLED =
   'The database was restarted or replaced while they were held, so a node may have some. Their references are free once empty transactions have taken their nonces. Keep a session open until then.';
 
-type Holder = Pick<Balances['accounts'][number], 'name' | 'frozen'>;
+type Holder = { readonly name: string; readonly frozen?: Partial<Account['frozen']> };
 
-/** Returns the lines about a frozen account's unmined and missing transactions, or nothing. */
+/** Returns the lines about a frozen account's unmined and missing transactions and its waiting unfreeze, or nothing. */
 export function freezeHints({ name, frozen }: Holder): string {
-  const { held, beyondRecall } = frozen ?? {};
+  const { held, beyondRecall, unfreeze } = frozen ?? {};
   const lines = [];
   if (held?.count) {
     lines.push(`Held in the signer: ${tallyText(held)}. Unfreezing sends them.`);
     lines.push(`Cancel them with: kubectl quorum freeze ${name} --cancel-held`);
   }
   if (beyondRecall?.count) lines.push(`Beyond recall: ${tallyText(beyondRecall)}. They can still be mined.`);
+  if (unfreeze) {
+    const { changeId, confirmed, required } = unfreeze;
+    lines.push(`An unfreeze of ${name} waits as change ${changeId}, with ${confirmed} of ${required} confirmations.`);
+  }
   return lines.map((line) => `${printable(line)}\n`).join('') + missingHint({ name, frozen });
 }
 

@@ -79,6 +79,7 @@ async function changes(run: Run): Promise<void> {
     list,
     `The administrator quorum is ${list.required || 'off'}. Administrators: ${list.administrators.map(personText).join(', ') || 'none'}.`,
     ...(lines.length > 0 ? lines : ['No change waits.']),
+    ...(list.rejected ?? []).flatMap((change) => ['', stateLine(change), change.summary]),
   );
 }
 

@@ -138,14 +138,15 @@ describe('the user lifecycle', () => {
     const refused = await as('alice', 'session', ...password('alice'));
     expect(refused).toMatchObject({ code: 1, stdout: '' });
     expect(refused.stderr).toMatch(/\(401\).*password.*disabled/);
-    expect((await as('admin', 'enable', 'alice')).code).toBe(0);
+    expect((await as('admin', 'enable', 'alice', ...password('admin'))).code).toBe(0);
     expect((await as('alice', 'session', ...password('alice'), '-o', 'json')).stdout).toContain('"secret"');
     file('alice.next', 'other words of alice\n');
     const changed = ['--new-password-file', join(folder, 'alice.next')];
     expect((await as('alice', 'password', ...password('alice'), ...changed)).code).toBe(0);
     expect((await as('alice', 'session', ...password('alice'))).code).toBe(1);
     expect((await as('alice', 'session', '--password-file', join(folder, 'alice.next'))).code).toBe(0);
-    expect((await as('admin', 'delete', 'admin')).stderr).toContain('last administrator');
+    expect((await as('admin', 'delete', 'alice')).stderr).toContain('--password-file');
+    expect((await as('admin', 'delete', 'admin', ...password('admin'))).stderr).toContain('last administrator');
   });
 
   test('refuses administration without the signer:admin scope, and names the scope', async () => {
@@ -196,7 +197,8 @@ describe('files with a byte order mark', () => {
     const pin = ['--pin-file', file('marked.pin', '\uFEFF27182818 \r\n')];
     const encodingPrompt = /^--pin-file .*--pin-encoding raw.*--pin-encoding text/;
     expect((await as('admin', 'pin', 'rotate', '--changed-at-token', ...admin, ...pin)).stderr).toMatch(encodingPrompt);
-    expect((await as('admin', 'delete', 'admin', '--force')).stderr).toBe('');
+    expect((await as('admin', ...init, ...pin, '--pin-encoding', 'raw', '--force')).stderr).toBe('');
+    expect((await as('admin', 'delete', 'admin', '--force', ...admin)).stderr).toBe('');
     expect((await as('admin', ...init, ...pin)).stderr).toMatch(encodingPrompt);
     expect((await as('admin', ...init, ...pin, '--pin-encoding', 'raw')).stderr).toBe('');
 

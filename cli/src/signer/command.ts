@@ -77,8 +77,9 @@ Permissions: access to the gateway (docs/gateway-access.md). init also needs get
     users: "List the organization's users.",
     'rename SUBJECT|ID': "Set a user's name to --name.",
     'disable SUBJECT|ID': 'Disable a user. They can no longer sign, send or read private data.',
-    'enable SUBJECT|ID': 'Enable a user.',
-    'delete SUBJECT|ID': 'Delete a user. They can no longer sign, send or read private data.',
+    'enable SUBJECT|ID': 'Enable a user. Needs your password or session.',
+    'delete SUBJECT|ID':
+      'Delete a user. They can no longer sign, send or read private data. Needs your password or session.',
     'quorum COUNT|off':
       'Request that COUNT administrators must confirm changes of policies, payees, issuers and users.',
     'changes [ID]':
@@ -120,7 +121,7 @@ async function init({ values, gateway, print }: Run): Promise<void> {
   const current = await currentPin(values, gateway);
   const chosen = await newPasswordOf(values);
   const user = await gateway
-    .call<User>('POST', '/v1/bootstrap', { pin: current.pin, password: chosen })
+    .call<User>('POST', '/v1/bootstrap', { pin: current.pin, password: chosen, force: values.force || undefined })
     .catch(current.rethrow);
   print(
     user,
@@ -301,7 +302,7 @@ async function changeUser(run: Run, action: 'disable' | 'enable' | 'delete'): Pr
     action === 'delete'
       ? gateway.call('DELETE', `/v1/users/${user.id}${force}`, undefined, proof)
       : gateway.call('POST', `/v1/users/${user.id}/${action}${force}`, undefined, proof);
-  await withProofIfNeeded(values, call);
+  await (action === 'disable' && !values.force ? withProofIfNeeded : withProof)(values, call);
   const done = { disable: 'disabled, and their sessions are closed', enable: 'enabled', delete: 'deleted' }[action];
   print({ id: user.id, action }, `${personText(user)} is ${done}.`);
 }

@@ -28,7 +28,7 @@ export const signerOptions = {
   '--limit <N>': 'For changes --decided: list only the newest N. Default: no limit',
   '--accept-known-pin': 'For quorum: turn it on although people know the PIN, because the HSM has refused pin rotate',
   '--force':
-    'For disable and delete: allow removing the last administrator. The organization must then run init again with the PIN',
+    'For disable and delete: allow removing the last administrator. The organization must then run init again with the PIN. For init: replace the lost password of the only administrator. All other users must then be invited again',
   '--timeout <DURATION>': [`For check: how long to wait for the report, ${IN_SECONDS}`, '600'],
   ...outputOption,
 } as const;

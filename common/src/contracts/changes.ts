@@ -96,6 +96,9 @@ export const changeList = z.strictObject({
   required: quorumSize,
   administrators: z.array(actor).meta({ description: 'The users who can confirm.' }),
   changes: z.array(change).meta({ description: 'The changes that wait, oldest first. Decided ones are newest first.' }),
+  rejected: z.array(change).optional().meta({
+    description: "With the waiting changes: the rejected edit or database that the signer's resources still have.",
+  }),
   next: z.uuid().optional().meta({ description: 'Set if more decided changes follow. Pass it as `before`.' }),
 });
 export type ChangeList = z.output<typeof changeList>;

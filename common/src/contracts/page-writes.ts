@@ -24,6 +24,7 @@ export const PAGE_WRITES = {
   'post /v1/approvals/{id}/approve': '',
   'post /v1/approvals/{id}/reject': 'The request may have been rejected.',
   'post /v1/approvals/{id}/withdraw': 'The request may have been withdrawn.',
+  'post /v1/accounts/freeze': 'The accounts may have been frozen.',
   'post /v1/accounts/{account}/freeze': 'The account may have been frozen.',
   'post /v1/accounts/{account}/unfreeze': 'The account may have been unfrozen.',
   'post /v1/accounts/{account}/cancel-held': 'The transactions may have been cancelled.',

@@ -95,8 +95,10 @@ export class Administrators {
     return this.call(by, `${path}/${action}`, '', options);
   }
 
+  /** Includes a rejected edit that is not reverted yet. */
   async list(): Promise<ChangeView[]> {
-    return (await this.call('adele', '/v1/changes')).body.changes;
+    const { changes, rejected } = (await this.call('adele', '/v1/changes')).body;
+    return changes?.concat(rejected);
   }
 
   /** Waits for a change of this kind whose description contains `text`. */

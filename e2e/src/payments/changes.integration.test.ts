@@ -101,7 +101,7 @@ describe.skipIf(postgresBinaries() === undefined)(
         await admins.agree((await admins.invite('adele', 'administrator')).body.changeId);
         const hoarded = await admins.invite('adele', 'administrator');
         const { id } = await opened(admins.changeUser('boris', action, 'adele'));
-        expect(await reasonOf(admins.changeUser('adele', 'enable', 'adele', { proof: 'none' }))).toBe(200);
+        expect(await reasonOf(admins.changeUser('adele', 'enable', 'adele'))).toBe(200);
         expect(await reasonOf(admins.enrol('adele', hoarded))).toBe(201);
         await admins.openSession('adele');
         const { sessions } = (await admins.call('adele', '/v1/sessions?all=true')).body;
@@ -181,6 +181,7 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect((await account('boris', 'unfreeze')).body).toMatchObject({
         reason: 'confirmation_required',
         changeId: second.id,
+        counted: false,
       });
       expect(await reasonOf(treasury.pay('alice', { token, receiver: ACME, amount: '1' }))).toBe('account_frozen');
       const reasons = (await audited('freeze'))
@@ -192,6 +193,43 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(await admins.agree(second.id)).toMatchObject({ state: 'applied' });
     });
 
+    test('a second request for the same thing is led to the first change, and is no confirmation of it', async () => {
+      const invite = (by: string, more: object) =>
+        admins.call(by, '/v1/users', { issuer: ISSUER, subject: 'zoe', ...more });
+      await account('boris', 'freeze', 'second drill');
+      const requests: ((by: string, text: string) => Promise<Reply>)[] = [
+        (by, text) => account(by, 'unfreeze', text),
+        (by) => invite(by, {}),
+        (by, text) => invite(by, { name: text, role: text === 'first' ? 'user' : 'administrator' }),
+        (by, text) => admins.rename(by, 'dave', text),
+        (by, text) => admins.call(by, '/v1/pin', { pin: `${text} pin` }),
+      ];
+      for (const request of requests) {
+        const { id, kind } = await opened(request('adele', 'first'));
+        const led = { reason: 'confirmation_required', changeId: id, counted: false };
+        for (const { body } of await Promise.all([request('boris', 'second'), request('clara', 'third')]))
+          expect(body).toMatchObject(led);
+        expect(await admins.list()).toMatchObject([{ id, confirmations: [{ subject: 'adele' }] }]);
+        if (kind !== 'unfreeze') {
+          await admins.reject('boris', id);
+          continue;
+        }
+        const frozen = async () => (await treasury.call('alice', '/v1/accounts')).body.accounts[0].frozen;
+        expect((await frozen()).unfreeze).toEqual({ changeId: id, confirmed: 1, required: 2 });
+        await admins.confirm('boris', id);
+        expect(await frozen()).toBeUndefined();
+      }
+    });
+
+    test('a freeze of all accounts ends a waiting unfreeze, and two unfreezes at once make one change', async () => {
+      await account('boris', 'freeze', 'third drill');
+      const [one, other] = await Promise.all(['adele', 'boris'].map((by) => opened(account(by, 'unfreeze', by))));
+      expect(other!.id).toBe(one!.id);
+      await admins.call('clara', '/v1/accounts/freeze', {}, { proof: 'none' });
+      expect(await admins.read(one!.id)).toMatchObject({ state: 'withdrawn', closedBy: { subject: 'clara' } });
+      await admins.agree((await opened(account('adele', 'unfreeze'))).id);
+    });
+
     test('a veto stays with its content, when it is overruled, made again, mixed with more, or part of another change', async () => {
       const veto = { reason: 'vetoed', message: expect.stringMatching(/clara.*Acme denies this address/) };
       propose({ acme: OTHER });
@@ -200,6 +238,13 @@ describe.skipIf(postgresBinaries() === undefined)(
       expect(reasonsOf(off)).toEqual(['no_quorum', 'unconfirmed_edit', 'payee_changed']);
       await admins.reject('clara', first.id, 'Acme denies this address');
       expect(await admins.read(off.id)).toMatchObject({ state: 'withdrawn', closedBy: { subject: 'clara' } });
+      expect((await asAuditor('/v1/changes')).body).toMatchObject({ changes: [], rejected: [{ id: first.id }] });
+      expect((await asAuditor('/v1/changes?state=decided')).body.changes).toContainEqual(
+        expect.objectContaining({ id: first.id, state: 'rejected' }),
+      );
+      expect((await admins.signer('boris', 'changes')).stdout).toMatch(
+        `No change waits.\n\nChange ${first.id} is rejected`,
+      );
       const late = await admins.call('boris', `/v1/changes/${first.id}/confirm`, { state: 'pending' });
       expect(late.body).toMatchObject({ reason: 'change_closed', state: 'rejected' });
 
@@ -224,9 +269,8 @@ describe.skipIf(postgresBinaries() === undefined)(
     test('a veto of a request stays with the user, whatever else the next request changes', async () => {
       const invite = (by: string, seconds: number) =>
         admins.call(by, '/v1/users', { issuer: ISSUER, subject: 'twin', seconds });
-      const [first, twin] = [await opened(invite('adele', 600)), await opened(invite('adele', 601))];
+      const first = await opened(invite('adele', 600));
       await admins.reject('clara', first.id, 'no such person');
-      expect(await reasonOf(admins.confirm('boris', twin.id))).toBe('change_closed');
       const third = await opened(invite('adele', 602));
       expect(reasonsOf(third)).toEqual(['vetoed']);
       await admins.reject('clara', third.id);

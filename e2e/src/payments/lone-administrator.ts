@@ -87,7 +87,8 @@ export class LoneAdministrator {
   }
 
   async #waiting(): Promise<ChangeView[]> {
-    return (await this.#admins.call('boris', '/v1/changes')).body.changes;
+    const { changes, rejected } = (await this.#admins.call('boris', '/v1/changes')).body;
+    return [...changes, ...rejected];
   }
 
   #moves(): (() => Promise<unknown>)[] {

@@ -476,6 +476,8 @@ describe.skipIf(postgresBinaries() === undefined)(
         const [{ id }] = (await treasury.call('alice', '/v1/transactions?reference=inv-7')).body.transactions;
         const { body } = await admins.call('adele', `/v1/transactions/${id}/settle`, { paid: false, reason: 'asked' });
         expect(body.reason).toBe('confirmation_required');
+        const second = await admins.call('boris', `/v1/transactions/${id}/settle`, { paid: false, reason: 'phoned' });
+        expect(second.body).toMatchObject({ changeId: body.changeId, counted: false });
         expect(await reasonOf(treasury.pay('alice', invoice))).toBe('reference_conflict');
         await admins.agree(body.changeId);
         expect(await reasonOf(treasury.pay('alice', invoice))).toBe(202);

@@ -1,5 +1,6 @@
 /** One account goes through two rotations. Each test continues from the keys that the previous one left. */
 
+import { quorum as plugin } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { namedTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/named-token.ts';
 import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
@@ -201,5 +202,65 @@ describe.skipIf(!postgresBinaries())(`account rotation on ${CHAIN} (Postgres)`, 
     );
     expect(await pay(10, { reference: 'INV-1' })).toMatchObject({ reason: 'reference_conflict' });
     expect(await payFirst()).toMatchObject({ transactionId: first.id, reason: 'outcome_unknown' });
+  });
+
+  describe('a freeze of all accounts', () => {
+    const freezeAll = (gateway: number) =>
+      treasury.call('adele', '/v1/accounts/freeze', { reason: 'stolen laptop' }, { gateway, session: false });
+    const frozenKeys = async () =>
+      (await treasury.store.query<{ name: string }>('SELECT name FROM freezes JOIN accounts USING (address)'))
+        .map(({ name }) => name)
+        .sort();
+    const records = async () => {
+      const { text } = await treasury.call('adele', '/v1/audit?tail=true', undefined, { scopes: 'audit:read' });
+      const entries = text.split('\n').filter((line) => line.includes('POST /v1/accounts/freeze'));
+      const { events } = (await treasury.call('adele', '/v1/events?types=account.frozen')).body;
+      return [entries.length, events.filter(({ data }: Reply['body']) => data.reason === 'stolen laptop').length];
+    };
+
+    test('covers a key that only another gateway has, and records each account once, however often it is repeated', async () => {
+      await treasury.rollOut([{ name: 'third' }, { name: 'reserve' }], [0]);
+      await until(
+        async () =>
+          (await treasury.store.query("SELECT FROM declared_configurations WHERE document ~ 'reserve'")).length > 0,
+      );
+      await administer('third', 'freeze');
+      const freeze = (...args: string[]) =>
+        treasury.login('adele').then((login) => plugin('freeze', ...args, ...login));
+      expect((await freeze('third')).stdout).toMatch(/Not frozen: reserve\..*--all/);
+      for (const args of [[], ['third', '--all']])
+        expect((await freeze(...args)).stderr).toContain('Nothing was frozen');
+      expect((await treasury.call('alice', '/v1/accounts/freeze', {})).status).toBe(403);
+
+      const { accounts } = (await freezeAll(1)).body;
+      expect(accounts.map(({ frozen }: Reply['body']) => [frozen.reason, frozen.later?.[0].reason])).toEqual([
+        [undefined, 'stolen laptop'],
+        ['stolen laptop', undefined],
+      ]);
+      expect(await frozenKeys()).toEqual(['default', 'reserve', 'second', 'third']);
+      expect(await pay(1, { account: 'third' })).toMatchObject({ reason: 'account_frozen' });
+      const repeated = await Promise.all([0, 1, 0, 1].map(freezeAll));
+      expect(repeated.map(({ status }) => status)).toEqual([200, 200, 200, 200]);
+      await expect.poll(records).toEqual([2, 2]);
+    });
+
+    test('covers a retired account without a successor, also from the plugin', async () => {
+      await treasury.rollOut([{ name: 'third' }, { name: 'reserve', retired: true }], [0]);
+      for (const key of ['third', 'reserve'] as const) await administer(key, 'unfreeze');
+      expect(await frozenKeys()).toEqual([]);
+      const { stdout } = await plugin(
+        'freeze',
+        '--all',
+        '--cancel-held',
+        '-o',
+        'json',
+        ...(await treasury.login('adele')),
+      );
+      expect(JSON.parse(stdout).accounts).toMatchObject([
+        { name: 'third', cancelled: { count: 0 } },
+        { name: 'reserve', cancelled: { count: 0 } },
+      ]);
+      expect(await frozenKeys()).toEqual(['default', 'reserve', 'second', 'third']);
+    });
   });
 });

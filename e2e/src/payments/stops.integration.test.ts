@@ -77,7 +77,7 @@ async function makeStops(): Promise<void> {
   await ok(admins.changeUser('adele', 'delete', 'dave'));
   await ok(admins.invite('erin'));
   await ok(treasury.call('alice', '/v1/sessions/current', '', { method: 'DELETE' }));
-  await ok(account('default', 'freeze'));
+  await ok(admins.call('adele', '/v1/accounts/freeze', {}));
   for (const name of ['second', 'third'] as const) await ok(account(name, 'unfreeze'));
   await admins.agree((await ok(admins.call('adele', '/v1/quorum', { required: 2 }))).id);
   made.vetoed = (await admins.invite('mallory', 'administrator')).body.changeId;

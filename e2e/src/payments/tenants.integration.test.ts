@@ -157,6 +157,8 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries())(
       await host.stop('SIGKILL');
       for (const path of ['/v1/transactions', '/v1/events', '/v1/users'])
         expect((await small.call('adele', path)).status, path).toBe(200);
+      const { accounts } = (await small.call('adele', '/v1/accounts/freeze', { reason: 'no host' })).body;
+      expect(accounts).toMatchObject([{ address: small.account, frozen: { reason: 'no host' } }]);
       for (const action of ['freeze', 'unfreeze'])
         expect((await small.call('adele', `/v1/accounts/default/${action}`, { reason: 'no host' })).status).toBe(200);
       const other = await startHost();

@@ -57,6 +57,7 @@ const rows: Row[] = [
     'confirmation_required',
     false,
   ],
+  ['alreadyRequested', errors.alreadyRequested('1'), -32000, 409, 409, 'confirmation_required', false],
   ['pinNotRandom', errors.pinNotRandom(), -32000, 409, 409, 'pin_not_random', false],
   ['tooFewAdministrators', errors.tooFewAdministrators(2, 1), -32000, 409, 409, 'too_few_administrators', false],
   ['accountFrozen', errors.accountFrozen('default', 'noon'), -32001, 403, 403, 'account_frozen', false],

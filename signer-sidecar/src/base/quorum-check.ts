@@ -15,7 +15,7 @@ export interface CheckedQueries extends Queries {
 /** The requests that have a rule in features/changes/actions.ts. */
 export type QuorumAction =
   | ('bootstrap' | 'enrol' | 'invite' | 'rename' | 'enable' | 'disable' | 'delete')
-  | ('revokeSession' | 'pin' | 'freeze' | 'unfreeze' | 'settle');
+  | ('revokeSession' | 'pin' | 'freeze' | 'freezeAll' | 'unfreeze' | 'settle');
 
 export type QuorumCheck = <T>(
   queries: Queries,

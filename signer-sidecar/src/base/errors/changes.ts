@@ -16,6 +16,15 @@ export const confirmationRequired = ({ id, nextStep }: Pick<ChangeView, 'id' | '
     },
   );
 
+/** The request is led to a waiting change that its sender has to read first. */
+export const alreadyRequested = (id: string): RpcError =>
+  conflict(
+    'confirmation_required',
+    `nothing has changed yet: change ${id} already requests this, and your request does not count as a confirmation`,
+    `Review and confirm that change (kubectl quorum signer confirm ${id}). To request other terms, reject it first.`,
+    { changeId: id, counted: false },
+  );
+
 export const changeClosed = (state: ChangeView['state'] | 'outdated'): RpcError =>
   conflict(
     'change_closed',

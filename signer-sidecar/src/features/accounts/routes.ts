@@ -14,6 +14,9 @@ export const accountSchema = z.strictObject({
   frozen: freeze
     .extend({
       later: z.array(freeze).optional().meta({ description: 'Further freezes since the first one, newest first.' }),
+      unfreeze: z.strictObject({ changeId: z.uuid(), confirmed: z.int(), required: z.int() }).optional().meta({
+        description: 'The unfreeze that waits for the administrator quorum, and its number of confirmations.',
+      }),
       held: tally.optional().meta({
         description: 'Signed transactions that no gateway has sent. For administrators and readers of all payments.',
       }),

@@ -3,6 +3,7 @@ import type { Caller } from '../../base/caller.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { PAYMENTS_SCOPE } from '../../base/scopes.ts';
 import type { Account } from '../accounts/accounts.ts';
+import { readFreezes } from '../freezes/rows.ts';
 import { readsAllPayments } from '../payments/access.ts';
 import { unitFields, unitView } from '../payments/readable.ts';
 import { briefly } from '../payments/receipt.ts';
@@ -16,6 +17,7 @@ const assets = z
         name: z.string(),
         address: z.string(),
         retired: z.literal(true).optional(),
+        frozen: z.literal(true).optional().meta({ description: 'Also absent if the database is unavailable.' }),
         rules: z
           .array(
             z.strictObject({
@@ -55,12 +57,14 @@ export function assetRoute(context: BalanceContext): RestRoute {
       const tokens = await Promise.all(
         (seesTokens ? listedTokens(context) : []).map((token) => tokenView(context, token)),
       );
+      const freezes = await readFreezes(context.store).catch(() => undefined);
       const accounts = context.accounts.known().map((account) => {
         const { name, address, retired } = account;
         return {
           name,
           address,
           retired: retired || undefined,
+          frozen: freezes?.has(address) || undefined,
           rules: seesTokens ? rulesOf(context, caller, account) : [],
         };
       });

@@ -45,6 +45,7 @@ export const balanceSchema = z
 type Balance = z.output<typeof balanceSchema>;
 
 export interface BalanceContext {
+  readonly organization: string;
   readonly store: Store;
   readonly chain: ChainClient;
   readonly state: PrivateState | undefined;

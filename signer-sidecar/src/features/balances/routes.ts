@@ -60,7 +60,7 @@ async function listBalances(
   const selected = wanted === undefined ? all : context.accounts.lineage(namedAccount(all, wanted));
   const everyToken = [undefined, ...policyTokens(context)];
   const tokens = token === undefined ? everyToken : [token === 'native' ? undefined : token.toLowerCase()];
-  const freezes = await freezeViews(context.store, readsAllPayments(caller));
+  const freezes = await freezeViews(context, readsAllPayments(caller));
   const accounts = selected.map(async (account) => ({
     name: account.name,
     address: account.address,

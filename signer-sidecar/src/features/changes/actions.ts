@@ -107,6 +107,7 @@ export const ACTIONS: Record<QuorumAction, { readonly rule: Rule; readonly outda
   revokeSession: { rule: revokeSession, outdates: 'A session was revoked.' },
   pin: { rule: pin, outdates: 'The PIN was changed.' },
   freeze: { rule: async () => undefined, outdates: 'The account was frozen again.' },
+  freezeAll: { rule: async () => undefined, outdates: 'The account was frozen again.' },
   unfreeze: { rule: unfreeze, outdates: 'The account was unfrozen.' },
   settle: { rule: settle, outdates: 'The payment was settled.' },
 };

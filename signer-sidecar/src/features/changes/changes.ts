@@ -2,7 +2,7 @@
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import type { ChangeKind } from '@quorum-operator/common/contracts/changes.ts';
 import type { Description, Line } from '../../base/change-lines.ts';
-import { changeRefused, databaseNotAccepted } from '../../base/errors.ts';
+import { alreadyRequested, changeRefused, databaseNotAccepted } from '../../base/errors.ts';
 import { isSameUser } from '../../base/identity.ts';
 import type { RestRequest } from '../../base/rest-route.ts';
 import { putVote } from '../approvals/rows.ts';
@@ -20,6 +20,7 @@ import {
   waitingWithContentOf,
 } from './rows.ts';
 import { gatewayOrigin, type QuorumTransaction } from './state.ts';
+import { hasSameSubject } from './subjects.ts';
 import { hasObjection } from './views.ts';
 
 const MAX_WAITING_PER_USER = 100;
@@ -81,12 +82,17 @@ export function isConfirmed({ voters }: QuorumTransaction, { state, votes, requi
   );
 }
 
-/** Returns the waiting change with the proposal's terms, or opens one that shows the earlier vetoes of its content. */
+/**
+ * Returns the waiting change with the proposal's terms, or opens one that shows the earlier vetoes of its content.
+ * @throws RpcError confirmation_required if a change of the same subject waits with other terms
+ */
 export async function openChange(transaction: QuorumTransaction, proposal: Proposal): Promise<Change> {
   const { queries, organization, status } = transaction;
   const waiting = await waitingChanges(queries, organization);
   const known = waiting.find((change) => isFor(change, proposal));
   if (known !== undefined) return known;
+  const first = waiting.find((change) => hasSameSubject(change, proposal));
+  if (first !== undefined) throw alreadyRequested(first.id);
   const requester = transaction.origin.who;
   if (waiting.filter((change) => isSameUser(change.requester, requester)).length >= MAX_WAITING_PER_USER)
     throw changeRefused(`${MAX_WAITING_PER_USER} of your changes are waiting`, 'Have them confirmed, or reject some.');
@@ -128,8 +134,11 @@ export async function vote(transaction: QuorumTransaction, change: Change): Prom
 /** Counts a request as its sender's confirmation, unless that would complete another person's change past an objection unread. */
 export async function requestChange(transaction: QuorumTransaction, proposal: Proposal): Promise<Change> {
   const change = await openChange(transaction, proposal);
-  const mustRead = hasObjection(change) && !isSameUser(change.requester, transaction.origin.who);
-  return mustRead ? change : vote(transaction, change);
+  const hasRead = [change.requester, ...change.votes].some((each) => isSameUser(each, transaction.origin.who));
+  if (hasRead || !hasObjection(change)) return vote(transaction, change);
+  // The response to a request for another quorum is the change itself.
+  if (change.kind === 'quorum') return change;
+  throw alreadyRequested(change.id);
 }
 
 export async function closeChange(

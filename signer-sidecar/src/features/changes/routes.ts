@@ -99,9 +99,10 @@ async function readList(
   const administrators = voters.map(({ issuer, subject }) => ({ issuer, subject }));
   const list: ChangeList = { required: state.status.record.required, administrators, changes: [] };
   if (query.state === 'waiting') {
+    const rejected: ChangeView[] = [];
     for (const each of await waitingChanges(store, organization))
-      list.changes.push(await viewFor(context, each, caller));
-    return list;
+      (each.state === 'pending' ? list.changes : rejected).push(await viewFor(context, each, caller));
+    return { ...list, rejected };
   }
   const { before, limit } = query;
   if (before !== undefined && !(await changeById(store, organization, before))) throw unknownCursor();

@@ -124,14 +124,14 @@ export function waitingChanges(queries: Queries, organization: string): Promise<
   return queries.query(`${SELECT} AND ${IS_WAITING} ORDER BY created_at`, [organization]);
 }
 
-/** Returns the changes that no longer wait, newest first. */
+/** Returns the changes that are not pending, newest first. */
 export function decidedChanges(
   queries: Queries,
   organization: string,
   { before, limit }: { before?: string | undefined; limit: number },
 ): Promise<Change[]> {
   return queries.query(
-    `${SELECT} AND NOT ${IS_WAITING}
+    `${SELECT} AND (closed IS NOT NULL OR NOT ${IS_CURRENT})
        AND ($2::uuid IS NULL OR (created_at, id) < (SELECT created_at, id FROM changes WHERE id = $2))
      ORDER BY created_at DESC, id DESC LIMIT $3`,
     [organization, before ?? null, limit],

@@ -111,8 +111,8 @@ export class Freezes {
   }
 
   /** Waits until a committed freeze is in force at every gateway. The second lease is a margin for clock rates. */
-  async settle({ address }: Account): Promise<void> {
+  async settle(...accounts: readonly Account[]): Promise<void> {
     await sleep(2 * LEASE_MS);
-    await awaitAccountLock(this.#store, address);
+    for (const { address } of accounts) await awaitAccountLock(this.#store, address);
   }
 }

@@ -1,12 +1,33 @@
+import { z } from 'zod';
+import { throwDatabaseError } from '../../base/errors.ts';
 import { type RestRoute, route } from '../../base/rest-route.ts';
 import { reasonBody } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE } from '../../base/scopes.ts';
 import { namedAccount } from '../accounts/accounts.ts';
 import { accountParams, accountSchema } from '../accounts/routes.ts';
-import { type FreezeContext, freezeAccount, unfreezeAccount } from './freeze-account.ts';
+import { everyAccount, type FreezeContext, freezeAccounts, unfreezeAccount } from './freeze-account.ts';
 
 export function freezeRoutes(context: FreezeContext): RestRoute[] {
   return [
+    route({
+      method: 'POST',
+      path: '/v1/accounts/freeze',
+      quorum: 'freezeAll',
+      scope: ADMIN_SCOPE,
+      summary: 'Freezes every account of the signer, also retired ones. Returns when every gateway has stopped.',
+      body: reasonBody,
+      responses: {
+        200: {
+          description: 'The frozen accounts. A rotated account is listed once.',
+          body: z.strictObject({ accounts: z.array(accountSchema) }),
+        },
+      },
+      async handle({ caller, body }) {
+        const all = await everyAccount(context).catch(throwDatabaseError);
+        const accounts = await freezeAccounts(context, all, { ...body, caller, method: 'POST /v1/accounts/freeze' });
+        return { status: 200, body: { accounts } };
+      },
+    }),
     route({
       method: 'POST',
       path: '/v1/accounts/{account}/freeze',
@@ -16,10 +37,10 @@ export function freezeRoutes(context: FreezeContext): RestRoute[] {
       params: accountParams,
       body: reasonBody,
       responses: { 200: { description: 'The frozen account.', body: accountSchema } },
-      async handle(request) {
-        const account = namedAccount(context.accounts.known(), request.params.account);
-        const frozen = await freezeAccount(context, account, request.caller, request.body.reason);
-        return { status: 200, body: { name: account.name, address: account.address, frozen } };
+      async handle({ params, caller, body }) {
+        const account = namedAccount(context.accounts.known(), params.account);
+        const method = 'POST /v1/accounts/{account}/freeze';
+        return { status: 200, body: (await freezeAccounts(context, [account], { ...body, caller, method }))[0] };
       },
     }),
     route({
@@ -28,14 +49,12 @@ export function freezeRoutes(context: FreezeContext): RestRoute[] {
       quorum: 'unfreeze',
       scope: ADMIN_SCOPE,
       summary: 'Lets a frozen account sign again, and sends its held transactions.',
-      note: "Also requires the administrator's session or password.",
-      credentials: ['session', 'password'],
       params: accountParams,
       body: reasonBody,
       responses: { 200: { description: 'The account.', body: accountSchema } },
-      async handle(request) {
-        const account = namedAccount(context.accounts.known(), request.params.account);
-        await unfreezeAccount(context, account, request.caller, request.body.reason);
+      async handle({ params, caller, body }) {
+        const account = namedAccount(context.accounts.known(), params.account);
+        await unfreezeAccount(context, account, { ...body, caller, method: 'POST /v1/accounts/{account}/unfreeze' });
         return { status: 200, body: { name: account.name, address: account.address } };
       },
     }),

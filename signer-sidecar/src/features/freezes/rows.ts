@@ -2,6 +2,7 @@ import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts'
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { SERVER } from '../../adapters/store/writable.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
+import type { Account } from '../accounts/accounts.ts';
 import { inLineage, readLineage } from '../accounts/lineages.ts';
 
 export interface Freeze {
@@ -104,6 +105,12 @@ export async function withLaterFreezes(queries: Queries): Promise<Map<string, Fr
     if (later.length > 0) freezes.set(address, { ...freeze, later });
   }
   return freezes;
+}
+
+/** Returns those of the keys that a gateway has registered. No other key can sign. */
+export function registeredKeys(queries: Queries, addresses: readonly string[]): Promise<Account[]> {
+  const sql = 'SELECT name, address, key_id AS "keyId" FROM accounts WHERE address = ANY ($1::text[]) ORDER BY name';
+  return queries.query(sql, [addresses]);
 }
 
 /** @returns false if the account was not frozen */

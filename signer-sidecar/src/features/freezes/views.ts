@@ -1,5 +1,7 @@
 import type { Tally } from '@quorum-operator/common/contracts/tally.ts';
 import type { Queries } from '../../adapters/store/store.ts';
+import type { Accounts } from '../accounts/accounts.ts';
+import { waitingChanges } from '../changes/rows.ts';
 import { type Freeze, withLaterFreezes } from './rows.ts';
 import { tallyOf, unminedGroups } from './tally.ts';
 
@@ -15,13 +17,36 @@ export async function withUnmined(queries: Queries, address: string, freeze: Fre
   return { ...freeze, held: tallyOf(held), beyondRecall: tallyOf(sent) };
 }
 
+interface WaitingUnfreeze {
+  readonly changeId: string;
+  readonly confirmed: number;
+  readonly required: number;
+}
+
+interface ViewContext {
+  readonly store: Queries;
+  readonly organization: string;
+  readonly accounts: Accounts;
+}
+
 /**
  * Returns the freezes by address.
  * @param withSums whether the caller may read the payments of all users
  */
-export async function freezeViews(queries: Queries, withSums: boolean): Promise<Map<string, Freeze | FreezeView>> {
-  const freezes = await withLaterFreezes(queries);
-  if (!withSums) return freezes;
-  for (const [address, freeze] of freezes) freezes.set(address, await withUnmined(queries, address, freeze));
-  return freezes;
+export async function freezeViews(
+  { store, organization, accounts }: ViewContext,
+  withSums: boolean,
+): Promise<Map<string, Freeze & { unfreeze?: WaitingUnfreeze }>> {
+  const views: Map<string, Freeze & { unfreeze?: WaitingUnfreeze }> = await withLaterFreezes(store);
+  if (views.size === 0) return views;
+  if (withSums) for (const [address, freeze] of views) views.set(address, await withUnmined(store, address, freeze));
+  for (const { id, kind, terms, votes, required } of await waitingChanges(store, organization)) {
+    if (kind !== 'unfreeze') continue;
+    const unfreeze = { changeId: id, confirmed: votes.length, required };
+    for (const { address } of accounts.lineage({ address: JSON.parse(terms).params.account })) {
+      const view = views.get(address);
+      if (view !== undefined) views.set(address, { unfreeze, ...view });
+    }
+  }
+  return views;
 }

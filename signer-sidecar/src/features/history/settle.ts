@@ -8,18 +8,15 @@ import { transactionById } from '../payments/history-rows.ts';
 import { type FinalOutcome, storedOutcomes, storeSettlement } from '../payments/outcome-rows.ts';
 import { currentOutcome } from '../payments/outcomes.ts';
 import { paymentWithReference } from '../payments/references.ts';
-import type { Authorization } from '../signing/authorization.ts';
 
 export interface SettlementContext extends OutcomeContext, AuditedStore {
   readonly accounts: Accounts;
-  readonly authorization: Authorization;
 }
 
 const METHOD = 'POST /v1/transactions/{id}/settle';
 
 /**
- * Records an administrator's decision on an unconfirmed payment. Safe to repeat. Needs a session or password, because
- * "not paid" lets the reference be paid again.
+ * Records an administrator's decision on an unconfirmed payment. Safe to repeat.
  * @returns in `duplicate`, the id of another payment that has taken the reference meanwhile
  * @throws RpcError `not_unconfirmed` if the chain shows the outcome, or may still show it
  */
@@ -32,7 +29,6 @@ export async function settlePayment(
   const view = await transactionById(context.store, idOrHash);
   const account = context.accounts.known().find(({ address }) => address === view?.from);
   if (view === undefined || account === undefined) throw noSuchTransaction();
-  const rules = await context.authorization.authenticate(caller, account, { kind: 'message', method: METHOD });
   const current = await currentOutcome(context, view);
   if (current === undefined) throw noSuchTransaction();
   if (current.outcome !== 'unconfirmed' && current.settlement === undefined) {
@@ -44,7 +40,11 @@ export async function settlePayment(
   const outcome = paid ? 'moved' : 'not_moved';
   return checkedChange(context, caller, async (queries, record) => {
     if (await storeSettlement(queries, id, outcome, { by: caller.identity, reason })) {
-      const origin = { who: caller.identity, method: METHOD, verdict: { result: 'allowed' as const, rules } };
+      const origin = {
+        who: caller.identity,
+        method: METHOD,
+        verdict: { result: 'allowed' as const, rules: [...caller.rules] },
+      };
       const payment = { token, operation, recipient, amount, reference, ...parties };
       await record(auditEntry(origin, account, NO_DIGEST, { kind: 'settlement', hash, paid, payment, reason }));
     }

@@ -6,7 +6,6 @@ import type { Account } from '../accounts/accounts.ts';
 import { type AuditedStore, auditedChange } from '../audit/audited-change.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
 import { insertEvents } from '../events/rows.ts';
-import type { Authorization } from '../signing/authorization.ts';
 import { withNames } from '../users/names.ts';
 import { type DebitName, lockAlerted, storeAcknowledgement } from './entry-rows.ts';
 import type { StatementContext } from './holdings.ts';
@@ -14,7 +13,6 @@ import { totalOf } from './scan.ts';
 
 export interface AcknowledgeContext extends StatementContext, AuditedStore {
   readonly organization: string;
-  readonly authorization: Pick<Authorization, 'authenticate'>;
 }
 
 export interface AcknowledgeRequest extends DebitName {
@@ -26,17 +24,13 @@ export interface AcknowledgeRequest extends DebitName {
 
 const METHOD = 'POST /v1/statement/acknowledge';
 
-/**
- * Records an administrator's explanation of debits, which ends their alert. A repetition keeps the first reason.
- * Needs a session or password, so that a stolen JWT cannot hide a theft.
- */
+/** Records an administrator's explanation of debits, which ends their alert. A repetition keeps the first reason. */
 export async function acknowledgeDebits(
   context: AcknowledgeContext,
   caller: Caller,
   request: AcknowledgeRequest,
 ): Promise<Acknowledged> {
   const { account, reason } = request;
-  const rules = await context.authorization.authenticate(caller, account, { kind: 'message', method: METHOD });
   const keys = context.accounts.lineage(account).map(({ address }) => ({ address, token: request.token }));
   const token = request.token || undefined;
   const unit = await context.units.read(token);
@@ -55,7 +49,11 @@ export async function acknowledgeDebits(
     const { address, hash, block, acknowledgement = { by, at: new Date().toISOString(), reason } } = debits[0]!;
     if (open.length > 0) {
       const facts = { token, hash, block, ...total, reason };
-      const origin = { who: caller.identity, method: METHOD, verdict: { result: 'allowed' as const, rules } };
+      const origin = {
+        who: caller.identity,
+        method: METHOD,
+        verdict: { result: 'allowed' as const, rules: [...caller.rules] },
+      };
       await storeAcknowledgement(queries, open, acknowledgement);
       await insertEvents(queries, [{ type: 'account.debit_acknowledged', address, data: { ...facts, by } }]);
       await record(auditEntry(origin, account, NO_DIGEST, { kind: 'acknowledgement', ...facts }));

@@ -4,7 +4,7 @@ import type { StopRecovery } from '../freezes/recovery.ts';
 import type { RecentStops } from './recent-stops.ts';
 
 /** Actions that only stop. They need not wait for a restore, and must be possible before signing resumes. */
-const STOPS: ReadonlySet<RestRoute['quorum']> = new Set(['freeze', 'disable', 'delete', 'revokeSession'] as const);
+const STOPS: ReadonlySet<RestRoute['quorum']> = new Set(['freeze', 'freezeAll', 'disable', 'revokeSession'] as const);
 
 /**
  * Wraps a route that writes, so that it acts only on restored stops, and succeeds only when this gateway has a copy of

@@ -58,6 +58,8 @@ async function request(user: string, route: string, body?: object, headers = {},
   return post(gateways[at]!.ports.door, pki, body ?? '', { method, path, token: await jwt(user), headers });
 }
 
+const withSession = (route: string) => request('adele', route, undefined, { 'quorum-session': session });
+
 const outcome = ({ status, body }: Reply) => body?.reason ?? body?.error?.data?.reason ?? status;
 
 async function enrol(subject: string, role: string): Promise<void> {
@@ -109,7 +111,7 @@ beforeAll(async () => {
   ids.adele = (await request('adele', 'GET /v1/users')).body.users[0].id;
   await enrol('alice', 'user');
   for (const name of ['deleted', 'disabled']) await enrol(name, 'administrator');
-  await request('adele', `DELETE /v1/users/${ids.deleted}`);
+  await withSession(`DELETE /v1/users/${ids.deleted}`);
   await request('adele', `POST /v1/users/${ids.disabled}/disable`);
   const invited = { issuer: ISSUER, subject: 'invited', role: 'administrator' };
   await request('adele', 'POST /v1/users', invited, { 'quorum-session': session });
@@ -207,7 +209,7 @@ test("closes a deleted user's WebSocket, and refuses private reads until the use
   await enrol('leaver', 'user');
   const closed = once(await subscribed('leaver', 0), 'close');
   const read = async () => outcome(await request('leaver', 'POST /', rpc('eth_call', [{ to: ADDRESS }, 'latest'])));
-  await request('adele', `DELETE /v1/users/${ids.leaver}`);
+  await withSession(`DELETE /v1/users/${ids.leaver}`);
   expect((await closed)[0]).toBe(1008);
   await request('adele', 'POST /v1/users', { issuer: ISSUER, subject: 'leaver' }, { 'quorum-session': session });
   expect(await read()).toBe('user_deleted');
@@ -248,7 +250,7 @@ test("refuses a disabled user's sends and private reads at every gateway, until 
   expect(await reasons('unknown', 1)).not.toContain('user_disabled');
   expect(reader.readyState).toBe(WebSocket.OPEN);
 
-  await request('adele', `POST /v1/users/${ids.alice}/enable`);
+  await withSession(`POST /v1/users/${ids.alice}/enable`);
   expect(await reasons('alice', 0)).not.toContain('user_disabled');
   await expect.poll(() => reasons('alice', 1), { timeout: 30_000 }).not.toContain('user_disabled');
 });
@@ -263,10 +265,87 @@ test('answers an h2c upgrade in HTTP/1.1, and accepts a ticket only in a WebSock
   }
 });
 
+test('after its sessions have ended, the JWT of an administrator can stop things, but neither resume nor destroy them', async () => {
+  await enrol('robbed', 'administrator');
+  const { id, secret } = (await request('robbed', 'POST /v1/sessions', { password: PASSWORD })).body;
+  const ended = { 'quorum-session': secret };
+  // The second gateway now has the session in its cache.
+  expect(outcome(await request('robbed', `POST /v1/users/${ids.alice}/enable`, undefined, ended, 1))).toBe(200);
+  expect(outcome(await request('adele', `DELETE /v1/sessions/${id}`))).toBe(204);
+  expect(outcome(await request('robbed', `DELETE /v1/users/${ids.alice}`, undefined, ended, 1))).toBe(
+    'session_invalid',
+  );
+
+  const wrong = { password: 'not the right password' };
+  const bodies: Record<string, object> = {
+    ...BODIES,
+    'POST /v1/users': { issuer: ISSUER, subject: 'new' },
+    'POST /v1/pin': {},
+    'POST /v1/bootstrap': { pin: TEST_PIN, force: true, ...wrong },
+    'POST /v1/enrolments': { code: 'a'.repeat(43), ...wrong },
+    'POST /v1/sessions': wrong,
+    'POST /v1/password': { ...wrong, newPassword: wrong.password },
+  };
+  const bearer = await issuer.token('robbed', 'rpc://*_* signer:admin ledger:admin reports:sign');
+  const { paths } = (await request('adele', 'GET /v1/openapi.json')).body;
+  const outcomes: Record<string, string | number> = {};
+  for (const [pattern, operations] of Object.entries<object>(paths)) {
+    for (const method of Object.keys(operations).map((name) => name.toUpperCase())) {
+      const route = `${method} ${pattern}`;
+      if (method === 'GET') continue;
+      const path = pattern.replace('{account}', 'default').replace('{id}', crypto.randomUUID());
+      const body = bodies[route] ? { ...bodies[route], dryRun: undefined } : '';
+      const result = outcome(await post(gateways[0]!.ports.door, pki, body, { method, path, token: bearer }));
+      if (result !== 'session_required') outcomes[route] = result;
+    }
+  }
+  // Every other route that writes has asked for the session.
+  expect(outcomes).toEqual({
+    // These stop something, or are harmless.
+    'POST /v1/accounts/freeze': 200,
+    'POST /v1/accounts/{account}/freeze': 200,
+    'POST /v1/users/{id}/disable': 'no_such_user',
+    'DELETE /v1/sessions/{id}': 'session_invalid',
+    'POST /v1/approvals/{id}/reject': 'not_found',
+    'POST /v1/approvals/{id}/withdraw': 'not_found',
+    'POST /v1/payee-proposals/{id}/withdraw': 'not_found',
+    'POST /v1/websocket-tickets': 201,
+    'DELETE /v1/websocket-tickets': 204,
+    'POST /v1/ledger/rescans': 202,
+    // These have another secret in their body.
+    'POST /v1/bootstrap': 'has_administrator',
+    'POST /v1/enrolments': 'invitation_invalid',
+    'POST /v1/password': 'wrong_password',
+    'POST /v1/sessions': 'wrong_password',
+    // These look for their record first. The tests of each feature cover the session.
+    'POST /v1/approvals/{id}/approve': 'not_found',
+    'POST /v1/transactions/{id}/replace': 'not_found',
+    'POST /v1/changes/{id}/reject': 'not_found',
+    'POST /v1/quorum/recovery': 'change_refused',
+  });
+  expect(outcome(await request('adele', `POST /v1/users/${ids.robbed}/disable`))).toBe(200);
+  expect(outcome(await withSession('POST /v1/accounts/default/unfreeze'))).toBe(200);
+});
+
+test('lets the only administrator replace a lost password with the PIN, and keeps the old one if the PIN is wrong', async () => {
+  const init = async (user: string, more: object) =>
+    outcome(await request(user, 'POST /v1/bootstrap', { pin: TEST_PIN, password: 'a password to remember', ...more }));
+  const logIn = async (password: string) => outcome(await request('adele', 'POST /v1/sessions', { password }));
+  expect([await init('adele', {}), await init('alice', { force: true })]).toEqual(Array(2).fill('has_administrator'));
+  expect([await init('adele', { force: true, pin: '00000000' }), await logIn(PASSWORD)]).toEqual(['wrong_pin', 201]);
+  // The initial PIN still opens a SoftHSM token.
+  expect(outcome(await request('adele', 'POST /v1/pin', {}, { 'quorum-session': session }))).toBe(200);
+  expect(await init('adele', { force: true })).toBe(201);
+  expect(outcome(await withSession(`DELETE /v1/users/${ids.alice}`))).toBe('session_invalid');
+  expect([await logIn(PASSWORD), await logIn('a password to remember')]).toEqual(['wrong_password', 201]);
+  session = (await request('adele', 'POST /v1/sessions', { password: 'a password to remember' })).body.secret;
+});
+
 test.each(['DELETE /v1/users/ID?force=true', 'POST /v1/users/ID/disable?force=true'])(
   'after the last administrator ran %s, only init with the PIN restores administration',
   async (route) => {
-    expect((await request('adele', route.replace('ID', ids.adele!))).status).toBeLessThan(300);
+    expect(outcome(await request('adele', route.replace('ID', ids.adele!)))).toBe('session_required');
+    expect((await withSession(route.replace('ID', ids.adele!))).status).toBeLessThan(300);
     for (const user of ['adele', 'unknown']) {
       expect((await request(user, `POST /v1/users/${ids.disabled}/enable`)).status).toBe(403);
     }

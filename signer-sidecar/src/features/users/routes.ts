@@ -117,17 +117,11 @@ export interface CredentialServices {
   sessions: Sessions;
 }
 
-/** Checks the caller's session or password, and returns the rules for the audit log. */
-type Authenticate = (caller: RestRequest['caller'], method: string) => Promise<string[]>;
-
-export function credentialRoutes(
-  { organization, users, sessions }: CredentialServices,
-  authenticate: Authenticate,
-): RestRoute[] {
+export function credentialRoutes({ organization, users, sessions }: CredentialServices): RestRoute[] {
   return [
     ...sessionRoutes(sessions),
     ...enrolmentRoutes(users),
-    ...userRoutes(users, authenticate),
+    ...userRoutes(users),
     ...userStateRoutes(users),
     pinRoute(organization),
     setupRoute(users),
@@ -144,12 +138,16 @@ function enrolmentRoutes(users: Users): RestRoute[] {
       administrator: 'notRequired',
       verifiesUser: true,
       summary: "Enrolls the caller as the first administrator. Requires the account token's PIN and a new password.",
-      body: z.strictObject({ pin, password: newPassword }),
-      fields: { pin: "The account token's PIN.", password: 'The password to set for the caller.' },
+      body: z.strictObject({ pin, password: newPassword, force: z.boolean().default(false) }),
+      fields: {
+        pin: "The account token's PIN.",
+        password: 'The password to set for the caller.',
+        force: 'Lets the only administrator replace a lost password. All other users must then be invited again.',
+      },
       responses: { 201: { description: 'The first administrator was created.', body: userSchema } },
       async handle(request) {
-        const { pin: provided, password: chosen } = request.body;
-        const user = await users.bootstrap(requesterOf('POST /v1/bootstrap', request), provided, chosen);
+        const { pin: provided, password: chosen, force } = request.body;
+        const user = await users.bootstrap(requesterOf('POST /v1/bootstrap', request), provided, chosen, force);
         return { status: 201, body: userJson(user) };
       },
     }),
@@ -191,7 +189,7 @@ function enrolmentRoutes(users: Users): RestRoute[] {
   ];
 }
 
-function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
+function userRoutes(users: Users): RestRoute[] {
   return [
     route({
       method: 'POST',
@@ -232,18 +230,12 @@ function userRoutes(users: Users, authenticate: Authenticate): RestRoute[] {
       quorum: 'rename',
       scope: ADMIN_SCOPE,
       summary: "Sets a user's name.",
-      note: NEEDS_ADMINISTRATOR,
-      credentials: ['session', 'password'],
       params: userParams,
       body: z.strictObject({ name: givenName }),
       responses: { 200: { description: 'The user has the name.', body: userSchema } },
       async handle(request) {
         const requester = requesterOf('POST /v1/users/{id}/rename', request);
-        const rules = await authenticate(request.caller, requester.method);
-        return {
-          status: 200,
-          body: userJson(await users.rename({ ...requester, rules }, pathId(request), request.body.name)),
-        };
+        return { status: 200, body: userJson(await users.rename(requester, pathId(request), request.body.name)) };
       },
     }),
     route({
@@ -280,6 +272,8 @@ function userStateRoutes(users: Users): RestRoute[] {
       quorum: 'disable',
       scope: ADMIN_SCOPE,
       summary: 'Disables a user and revokes their sessions.',
+      note: "With `force`, or as a confirmation for the administrator quorum, also requires the caller's session or password.",
+      credentials: ['session', 'password', 'none'],
       params: userParams,
       query: forceQuery,
       responses: { 200: { description: 'The user was disabled.', body: userSchema } },

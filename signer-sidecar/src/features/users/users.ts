@@ -83,12 +83,13 @@ export class Users {
   /**
    * Enrolls the caller as the first administrator, trying the PIN on the token once. Also recovers an organization that
    * has lost its last administrator; all other users must then be invited again.
+   * @param force lets the only administrator do so after losing their password
    */
-  bootstrap(requester: Requester, pin: string, password: string): Promise<UserRecord> {
+  bootstrap(requester: Requester, pin: string, password: string, force = false): Promise<UserRecord> {
     return this.#organization.guarded(async () => {
       const organization = this.#organization;
       const { store, name } = organization;
-      await this.#assertNoAdministrator(requester);
+      await this.#assertNoAdministrator(requester, force);
       // Before the PIN is tried on the token.
       await organization.checkedTransaction(requester, async () => undefined);
       const [row] = await store.query<{ key_version: number }>(
@@ -126,17 +127,20 @@ export class Users {
         await putWrap(queries, id, created.wrap);
         await record(organization.entry(requester, 'bootstrap', { version }));
       });
+      this.#access.revoke({ user: id });
       await this.#onStateChange?.();
       return this.#user(id);
     });
   }
 
-  async #assertNoAdministrator({ identity }: Requester): Promise<void> {
+  async #assertNoAdministrator({ identity }: Requester, force: boolean): Promise<void> {
     const { store, name } = this.#organization;
     const administrators = await activeAdministrators(store, name);
     if (administrators.length === 0) return;
     const caller = await findUser(store, name, identity);
-    throw caller && administrators.includes(caller.user.id) ? alreadyAdministrator() : alreadyInitialized();
+    if (!caller || !administrators.includes(caller.user.id)) throw alreadyInitialized();
+    if (administrators.length > 1) throw alreadyAdministrator('ask another administrator to invite you again');
+    if (!force) throw alreadyAdministrator('run kubectl quorum signer init --force');
   }
 
   /**
@@ -365,11 +369,11 @@ const changedMeanwhile = () =>
     'Retry with the current password.',
   );
 
-const alreadyAdministrator = (): RpcError =>
+const alreadyAdministrator = (ifLost: string): RpcError =>
   conflict(
     'has_administrator',
     'you are already an administrator of the organization',
-    'Continue the setup with the signing password that you set.',
+    `Continue the setup with the signing password that you set. If you have lost it, ${ifLost}.`,
   );
 
 const alreadyInitialized = () =>

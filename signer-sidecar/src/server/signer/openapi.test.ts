@@ -13,28 +13,25 @@ const returning = (results: Record<string, unknown>) =>
   new Proxy({}, { get: (_, name: string) => async () => results[name] }) as never;
 
 const routes = [
-  ...credentialRoutes(
-    {
-      organization: returning({ guarded: { version: 2 } }),
-      sessions: returning({
-        open: { id, secret: 'secret', expiresAt },
-        list: [{ ...person, node: 'alpha-0', createdAt: now, expiresAt }],
-      }),
-      users: returning({
-        bootstrap: user,
-        enrol: user,
-        setState: user,
-        rename: user,
-        list: [user],
-        credentialVersion: 2,
-        pinStatus: { state: 'random', isSoftHsm: false },
-        invitations: [{ userId: id, role: 'user', invitedBy: null, expiresAt: String(expiresAt) }],
-        bootstraps: [{ user: { issuer: person.issuer, subject: person.subject }, at: now.toISOString() }],
-        invite: { user, code: 'code', expiresAt },
-      }),
-    },
-    async () => [],
-  ),
+  ...credentialRoutes({
+    organization: returning({ guarded: { version: 2 } }),
+    sessions: returning({
+      open: { id, secret: 'secret', expiresAt },
+      list: [{ ...person, node: 'alpha-0', createdAt: now, expiresAt }],
+    }),
+    users: returning({
+      bootstrap: user,
+      enrol: user,
+      setState: user,
+      rename: user,
+      list: [user],
+      credentialVersion: 2,
+      pinStatus: { state: 'random', isSoftHsm: false },
+      invitations: [{ userId: id, role: 'user', invitedBy: null, expiresAt: String(expiresAt) }],
+      bootstraps: [{ user: { issuer: person.issuer, subject: person.subject }, at: now.toISOString() }],
+      invite: { user, code: 'code', expiresAt },
+    }),
+  }),
   ...ledgerRoutes(
     returning({ query: [{ id: '1', next_block: '8', from: '0', to: '3', after: null, before: now, pending: false }] }),
     'alpha',

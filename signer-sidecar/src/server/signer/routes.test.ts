@@ -5,6 +5,8 @@ import { checkedChange } from '../../features/audit/audited-change.ts';
 import { ACTIONS } from '../../features/changes/actions.ts';
 import { isAction } from '../../features/changes/guard.ts';
 import { deleteFreeze } from '../../features/freezes/rows.ts';
+import { requiringProof } from '../../features/users/proof-guard.ts';
+import { sessionRequired } from '../../features/users/refusals.ts';
 import { signerRoutes } from './routes.ts';
 
 const nothing = {} as never;
@@ -31,6 +33,18 @@ test("a handler whose route declares none of the quorum's actions cannot write",
   const written = checkedChange({ store, audit: nothing } as never, {}, (queries) => deleteFreeze(queries, '0x'));
   await expect(written).rejects.toMatchObject({ data: { reason: 'internal' } });
   expect(query).not.toHaveBeenCalled();
+});
+
+test.each(['POST', 'PUT', 'DELETE'] as const)('a new %s route needs a session without declaring it', async (method) => {
+  const handle = vi.fn();
+  const context = {
+    accounts: { known: () => [] },
+    authorization: { authenticate: () => Promise.reject(sessionRequired()) },
+  };
+  const added = route({ method, path: '/v1/new', quorum: 'notNeeded', scope: '', summary: '', handle });
+  const guarded = requiringProof(context as never, added);
+  await expect(guarded.handle({ params: {} } as never)).rejects.toMatchObject({ data: { reason: 'session_required' } });
+  expect([guarded.credentials, handle.mock.calls]).toEqual([['session', 'password'], []]);
 });
 
 // The type checker tests these.

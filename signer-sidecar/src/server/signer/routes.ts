@@ -33,6 +33,7 @@ import type { Tickets } from '../../features/tickets/tickets.ts';
 import { transferRoutes } from '../../features/transfers/routes.ts';
 import { callerRoute } from '../../features/users/caller-route.ts';
 import { namingUsers } from '../../features/users/names.ts';
+import { requiringProof } from '../../features/users/proof-guard.ts';
 import { type CredentialServices, credentialRoutes } from '../../features/users/routes.ts';
 import { openApiRoute } from './openapi.ts';
 import type { SignerServices } from './signer.ts';
@@ -70,17 +71,17 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
   const votes = proposalVotes({ ...changes, policies: context.policies, authenticate });
   // Reports, policies and the audit log get no names, because they are signed or hashed as they are.
   const routes = [
-    named(accountRoutes(context, (caller) => freezeViews(store, readsAllPayments(caller)))),
+    named(accountRoutes(context, (caller) => freezeViews(context, readsAllPayments(caller)))),
     named(byConfirmedRules(approvalRoutes(context, fileApprover(context)))),
     [assetRoute(context)],
     auditRoutes(store),
     named(balanceRoutes(context)),
     named(byConfirmedRules(callRoutes(context))),
     quorum ? named(changeRoutes(changes, quorum)) : [],
-    users ? named(credentialRoutes(users, authenticate)) : [],
+    users ? named(credentialRoutes(users)) : [],
     databaseRoutes(context),
     named(eventRoutes(context)),
-    named(freezeRoutes(context)),
+    named(freezeRoutes({ ...context, signer: changes.signer })),
     ledgerRoutes(store, organization, hasLedger),
     paymentFileRoutes(context),
     byConfirmedRules(payeeRoutes(context)),
@@ -93,7 +94,9 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
     ticketRoutes(tickets),
     named(transactionRoutes(context, accessByRequest(context, users !== undefined))),
     named(byConfirmedRules(transferRoutes(context))),
-  ].flatMap((feature) => feature.map((route) => quorum?.protect(route) ?? withoutQuorum(route)));
+  ]
+    .flatMap((feature) => feature.map((route) => requiringProof(context, route)))
+    .map((route) => quorum?.protect(route) ?? withoutQuorum(route));
   routes.push(namingUsers(context, callerRoute(store, organization, routes)));
   return [...routes, openApiRoute(routes)];
 }
