@@ -244,6 +244,11 @@ describe.skipIf(CHROMIUM === undefined)('outcomes on the page', () => {
     await adele.button('Freeze').waitFor();
     await closes(adele);
     expect([await frozen(), await received()]).toEqual([undefined, 0n]);
+
+    await adele.press('Freeze all accounts');
+    await lose(adele, 'post /v1/accounts/freeze', () => adele.press('Freeze them all'));
+    await settles(adele, 'This account is frozen');
+    await signed('adele', '/v1/accounts/default/unfreeze');
   }
 
   async function acknowledge(adele: Tab): Promise<void> {

@@ -23,7 +23,7 @@ import { Payment, Payments } from '../views/payments.tsx';
 import { Setup } from '../views/setup.tsx';
 import { Statement } from '../views/statement.tsx';
 import { Users } from '../views/users.tsx';
-import { AdministratorNotices, SetupNotice } from './notices.tsx';
+import { AdministratorNotices, FreezeNotice, SetupNotice } from './notices.tsx';
 import type { Connection } from './sign-in.tsx';
 
 interface Section {
@@ -181,6 +181,7 @@ function Content({ app, section, id }: { app: App; section: Section | undefined;
   const view = [section?.path, id].filter(Boolean).join('/');
   return (
     <AppContext.Provider value={app}>
+      <FreezeNotice view={view} />
       {View !== Setup && <SetupNotice />}
       {can.users && <AdministratorNotices view={view} />}
       {View !== Pay && openAttempt(me).read() && (

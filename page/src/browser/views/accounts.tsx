@@ -23,18 +23,34 @@ interface Props {
 const UNPROVEN =
   'The database was restarted or replaced, so the network may have some of them. Their references are free only once the network has confirmed the cancellation.';
 
+const HELD = 'Signed payments that were not sent yet are held. Those that the network has may still complete.';
+
 export function Accounts(): VNode {
-  const { api, can } = useApp();
+  const { api, can, refresh } = useApp();
   const found = useLoad<{ accounts: Account[] }>(
     () => api.call('get', can.balances ? '/v1/balances' : '/v1/accounts'),
     () => 15,
   );
+  const reload = (): void => {
+    found.reload();
+    refresh?.();
+  };
+  const accounts = found.value?.accounts;
+  const paying = accounts?.filter(({ frozen, retired }) => !frozen && !retired) ?? [];
   return (
     <>
-      <Heading title="Accounts" />
+      {/* A freeze must not wait for the balances, which need a node. */}
+      <Heading title="Accounts">
+        {can.freeze && !accounts?.every(({ frozen }) => frozen) && <FreezeAll reload={reload} />}
+      </Heading>
+      {can.freeze && paying.length > 0 && accounts?.some(({ frozen, retired }) => frozen && !retired) && (
+        <Notice tone="warn" title="Not every account is frozen">
+          Users can still pay from <Text of={paying.map(({ name }) => name).join(', ')} />.
+        </Notice>
+      )}
       <Loaded from={found} what="the accounts">
         {({ accounts }) =>
-          accounts.map((account) => <AccountCard key={account.address} account={account} reload={found.reload} />)
+          accounts.map((account) => <AccountCard key={account.address} account={account} reload={reload} />)
         }
       </Loaded>
     </>
@@ -55,7 +71,7 @@ function AccountCard({ account, reload }: Props): VNode {
           <Address of={address} />
         </div>
         {/* Unfreezing after a database restore needs the plugin's list of missing transactions. */}
-        {can.freeze && !retired && !frozen?.missingTransactions && (
+        {can.freeze && (frozen ? !frozen.missingTransactions && !frozen.unfreeze : !retired) && (
           <Freeze key={frozen?.since} account={account} reload={reload} />
         )}
       </div>
@@ -74,6 +90,12 @@ function AccountCard({ account, reload }: Props): VNode {
               them with kubectl quorum.
             </p>
           )}
+        </Notice>
+      )}
+      {frozen?.unfreeze && (
+        <Notice tone="note" title="An unfreeze waits for administrators">
+          {frozen.unfreeze.confirmed} of {frozen.unfreeze.required} confirmed.{' '}
+          {can.changes && <a href={`#/changes/${frozen.unfreeze.changeId}`}>Review the unfreeze</a>}
         </Notice>
       )}
       {frozen && <Unmined account={account} reload={reload} />}
@@ -119,7 +141,7 @@ function Unmined({ account: { name, address, frozen }, reload }: Props): VNode {
           The network may have them already, so they can still complete.
         </Notice>
       )}
-      {isOpen && held !== undefined && (
+      {isOpen && held !== undefined && held.count > 0 && (
         <Dialog title={`Cancel the held transactions of ${name}?`} onClose={() => setOpen(false)}>
           <p>
             This cancels {textOf(held)}, and cannot be undone.{' '}
@@ -174,6 +196,30 @@ function Balance({
   );
 }
 
+function FreezeAll({ reload }: Pick<Props, 'reload'>): VNode {
+  const { api } = useApp();
+  const [isOpen, setOpen] = useState(false);
+  const freeze = async ({ reason }: Fields): Promise<void> => {
+    await api.call('post', '/v1/accounts/freeze', { body: { reason } }).finally(reload);
+    setOpen(false);
+  };
+  return (
+    <>
+      <Button kind="danger" onClick={() => setOpen(true)}>
+        Freeze all accounts
+      </Button>
+      {isOpen && (
+        <Dialog title="Freeze all accounts?" onClose={() => setOpen(false)}>
+          <p>No user can pay from any account until an administrator unfreezes that account. {HELD}</p>
+          <Form submit="Freeze them all" kind="danger" onSubmit={freeze} onCancel={() => setOpen(false)}>
+            <Input label="Reason (optional)" name="reason" />
+          </Form>
+        </Dialog>
+      )}
+    </>
+  );
+}
+
 function Freeze({ account: { name, address, frozen }, reload }: Props): VNode {
   const { api } = useApp();
   const [isOpen, setOpen] = useState(false);
@@ -197,7 +243,7 @@ function Freeze({ account: { name, address, frozen }, reload }: Props): VNode {
           <p>
             {frozen
               ? `Users can pay from this account again.${frozen.held?.count ? ` This also sends the held ${textOf(frozen.held)}.` : ''}`
-              : 'No user can pay from this account until an administrator unfreezes it. Signed payments that were not sent yet are held. Those that the network has may still complete.'}
+              : `No user can pay from this account until an administrator unfreezes it. ${HELD}`}
           </p>
           <Form
             submit={`${verb} account`}

@@ -32,11 +32,13 @@ export function useDirectory(): Loading<Directory> {
 /** A request that now waits for other administrators. */
 export interface Waiting {
   readonly changeId: string;
+  /** False if another request came first, and this one is no confirmation of it. */
+  readonly isCounted: boolean;
 }
 
 /** Turns the refusal `confirmation_required` into an outcome, and rethrows any other error. */
 export function asWaiting(error: unknown): Waiting {
   const problem = problemOf(error);
   if (problem?.reason !== 'confirmation_required') throw error;
-  return { changeId: String(problem.changeId) };
+  return { changeId: String(problem.changeId), isCounted: problem.counted !== false };
 }

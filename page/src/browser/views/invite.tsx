@@ -84,10 +84,18 @@ export function InviteDialog({ directory, user, initialRole = 'user', reload, on
   );
 }
 
-export function WaitingDialog({ changeId, onClose }: Waiting & { onClose(): void }): VNode {
+export function WaitingDialog({ changeId, isCounted, onClose }: Waiting & { onClose(): void }): VNode {
   return (
-    <Dialog title="Other administrators must confirm this" onClose={onClose}>
-      <p>Nothing has changed yet. Your request counts as your confirmation, and the others find it under Changes.</p>
+    <Dialog
+      title={isCounted ? 'Other administrators must confirm this' : 'This was already requested'}
+      onClose={onClose}
+    >
+      <p>
+        Nothing has changed yet.{' '}
+        {isCounted
+          ? 'Your request counts as your confirmation, and the others find it under Changes.'
+          : 'Read the change that waits, and confirm it. If its details are wrong, reject it and make your request again.'}
+      </p>
       <p>
         <DialogLink path={`changes/${changeId}`}>See the change</DialogLink>
       </p>

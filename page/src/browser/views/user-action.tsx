@@ -58,7 +58,7 @@ export const USER_ACTIONS = {
     title: 'Enable this user?',
     effect: 'If they had a signing password, it works again.',
     submit: 'Enable user',
-    send: (api, { id }) => api.call('post', '/v1/users/{id}/enable', { params: { id } }),
+    send: (api, { id }) => api.call('post', '/v1/users/{id}/enable', { params: { id }, signs: true }),
   },
   Delete: {
     title: 'Delete this user?',
@@ -66,7 +66,8 @@ export const USER_ACTIONS = {
       'They lose their access and their signing password, and need a new invitation to return. Their payments stay in the history.',
     submit: 'Delete user',
     kind: 'danger',
-    send: (api, { id }) => api.call('delete', '/v1/users/{id}', { params: { id } }).catch(unlessGone('no_such_user')),
+    send: (api, { id }) =>
+      api.call('delete', '/v1/users/{id}', { params: { id }, signs: true }).catch(unlessGone('no_such_user')),
   },
 } satisfies Record<string, UserAction>;
 

@@ -31,6 +31,12 @@ export function Users(): VNode {
           </Button>
         )}
       </Heading>
+      {can.freeze && (
+        <p>
+          If a laptop or a password is stolen, first <a href="#/accounts">freeze all accounts</a>. Then disable its
+          user.
+        </p>
+      )}
       <Loaded from={loading} what="the users">
         {(directory) => (
           <>
