@@ -7,6 +7,8 @@ import { Transaction } from 'ethers';
 import { invalidParams, privateRefused } from '../../base/errors.ts';
 
 const DIGEST_BYTES = 64;
+/** Hex digits of 128 KiB, the largest transaction that a genesis can allow. */
+export const MAX_RAW_LENGTH: number = 2 + 2 * 128 * 1024;
 
 /** Lower case, because geth's JSON decoder matches field names case-insensitively. */
 const privateFields = new Set([
@@ -51,10 +53,12 @@ export function refusePrivateRaw(params: unknown): void {
   }
 }
 
-/** Receiver and calldata of a raw transaction; undefined when it cannot be parsed, which the node will report. */
+/** Receiver and calldata of a raw transaction; undefined when it is too large or cannot be parsed, which the node will report. */
 export function publicCallOf(params: unknown): { to: string | null; data: string } | undefined {
   try {
-    const { to, data } = Transaction.from((params as string[])[0]!);
+    const [raw] = params as [string];
+    if (raw.length > MAX_RAW_LENGTH) return undefined;
+    const { to, data } = Transaction.from(raw);
     return { to, data };
   } catch {
     return undefined;

@@ -2,6 +2,7 @@ import { keccak256 } from '@quorum-operator/common/ethereum/keccak.ts';
 import { encodeHex, integer, type RlpItem } from '@quorum-operator/common/ethereum/rlp.ts';
 import { decodeRlp, type RlpStructuredData } from 'ethers';
 import secp256k1 from 'secp256k1/bindings.js';
+import { MAX_RAW_LENGTH } from '../../adapters/geth/private-guard.ts';
 
 export interface RawTransaction {
   /** Lower case. */
@@ -17,15 +18,12 @@ const LAYOUTS: Readonly<Record<string, { nonce: number; gas: number }>> = {
   '02': { nonce: 1, gas: 4 },
 };
 
-/** Hex digits of 128 KiB, the largest transaction that a genesis can allow. */
-const MAX_LENGTH = 2 + 2 * 128 * 1024;
-
 /**
  * Reads a signed transaction, or returns undefined. `Transaction.from` of ethers recovers the sender in JavaScript,
  * which takes milliseconds.
  */
 export function readRawTransaction(raw: string): RawTransaction | undefined {
-  if (raw.length > MAX_LENGTH) return undefined;
+  if (raw.length > MAX_RAW_LENGTH) return undefined;
   try {
     const type = raw[2] === '0' ? raw.slice(2, 4) : '';
     const fields = withoutPrefixes(decodeRlp(`0x${raw.slice(2 + type.length)}`)) as RlpItem[];

@@ -5,6 +5,7 @@ import { getPool } from '../../adapters/geth/pool.ts';
 import { cached } from '../../base/cached.ts';
 import { invalidParams, poolShareFull, type RpcError } from '../../base/errors.ts';
 import { failure, type RpcCall, type RpcResponse } from '../../base/jsonrpc.ts';
+import { mapPaced } from '../../base/paced.ts';
 import { ResponseBudget } from '../../base/response-budget.ts';
 import { PoolShares } from './pool-shares.ts';
 import { readRawTransaction } from './raw-transaction.ts';
@@ -41,11 +42,12 @@ export class TenantSends {
   async send(tenant: string, limit: number, calls: RpcCall[], onWait: () => void): Promise<RpcResponse[]> {
     const deadline = performance.now() + WAIT_MS;
     const responses = new Map<RpcCall, RpcResponse>();
-    let waiting = calls.flatMap((call) => {
+    const read = await mapPaced(calls, (call) => {
       const transaction = readRawTransaction((call.params as string[])[0]!);
       if (transaction === undefined) responses.set(call, failure(call.id, unreadable()));
       return transaction === undefined ? [] : { call, ...transaction };
     });
+    let waiting = read.flat();
     while (waiting.length > 0) {
       const senders = waiting.map(({ sender }) => sender);
       const [nonces] = await Promise.all([getNonces(this.#chain, senders), this.#updateShares()]);

@@ -4,6 +4,7 @@ import type { ChainClient } from '../../adapters/geth/chain.ts';
 import type { PrivateState } from '../../adapters/geth/forward/private-state.ts';
 import { publicCallOf } from '../../adapters/geth/private-guard.ts';
 import type { RpcCall } from '../../base/jsonrpc.ts';
+import { paced } from '../../base/paced.ts';
 import { ChainFactsCache } from '../../features/gas/chain-facts.ts';
 import { noBaseFee } from '../../features/gas/prepare.ts';
 
@@ -22,7 +23,7 @@ export class CallChecks {
   async check(call: RpcCall): Promise<void> {
     const { method, params } = call;
     if (method === 'eth_sendRawTransaction' && this.#state.tesseras().length > 0) {
-      const sent = publicCallOf(params);
+      const sent = await paced(() => publicCallOf(params));
       if (sent !== undefined) await this.#state.refusePublicTo(sent.to, sent.data);
     }
     // GoQuorum answers false for a block that it lacks. It answers istanbul_getValidators with an error.
