@@ -5,6 +5,7 @@ import type { Logger } from 'pino';
 import { throwIfFenced } from './fence.ts';
 import { migrate } from './migrate.ts';
 import { openPglite } from './pglite.ts';
+import { TableStatistics } from './statistics.ts';
 import { type Driver, type Exec, type Queries, StoreUnavailableError, type Transaction } from './store.ts';
 
 const WAL_CHECK_MS = 10_000;
@@ -14,6 +15,7 @@ export class EmbeddedStore implements Driver {
   readonly kind = 'embedded';
   readonly #opened: Promise<PGlite>;
   readonly #walCheck: NodeJS.Timeout;
+  readonly #statistics = new TableStatistics(this);
   #database: PGlite | undefined;
   #lastError: string | undefined = 'the embedded database is being opened';
 
@@ -26,6 +28,7 @@ export class EmbeddedStore implements Driver {
     });
     this.#walCheck = setInterval(() => {
       if (this.ready()) this.#recycleWal().catch((err: unknown) => log.warn({ err }, 'the checkpoint failed'));
+      if (this.ready()) this.#statistics.update().catch((err: unknown) => log.debug({ err }, 'ANALYZE failed'));
     }, WAL_CHECK_MS).unref();
   }
 

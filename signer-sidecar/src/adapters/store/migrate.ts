@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { raiseFence, stopWriters } from './fence.ts';
+import { LIST_INDEXES, MAY_BE_OPEN } from './list-indexes.ts';
 import { sql as signer } from './migrations/0001-signer.ts';
 import { sql as audit } from './migrations/0002-audit.ts';
 import { sql as users } from './migrations/0003-users.ts';
@@ -52,6 +53,7 @@ import { sql as heldTransactions } from './migrations/0052-held-transactions.ts'
 import { sql as payeeSpans, step as splitVersions } from './migrations/0053-payee-spans.ts';
 import { sql as carriedTotals } from './migrations/0054-carried-totals.ts';
 import { sql as redeemedCodes } from './migrations/0055-redeemed-codes.ts';
+import { sql as listOrder } from './migrations/0056-list-order.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -120,6 +122,7 @@ const migrations: Migration[] = [
   { version: 53, name: 'payee-spans', sql: payeeSpans, step: splitVersions },
   { version: 54, name: 'carried-totals', sql: carriedTotals },
   { version: 55, name: 'redeemed-codes', sql: redeemedCodes },
+  { version: 56, name: 'list-order', sql: listOrder },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;
@@ -129,10 +132,14 @@ export const createdSchema = (applied: readonly string[]): boolean => applied[0]
 
 /**
  * Indexes of tables that grow without bound. They are separate from the migrations, because they take minutes on a
- * large table and must be built while gateways keep writing.
+ * large table and must be built while gateways keep writing. A new gateway signs once they are ready, so an index that
+ * only a list needs belongs in list-indexes.ts.
  */
-const indexes: Record<string, string> = {
+export const SIGNING_INDEXES: Readonly<Record<string, string>> = {
   approvals_open: 'approval_requests (expires_at) WHERE closed IS NULL',
+  approvals_unsigned: `approval_requests (expires_at) WHERE ${MAY_BE_OPEN}`,
+  approvals_unsigned_of_user: `approval_requests (issuer, subject, expires_at) WHERE ${MAY_BE_OPEN}`,
+  approvals_open_files: "approval_requests (expires_at) WHERE closed IS NULL AND kind = 'file'",
   approvals_keys: 'approval_requests (idempotency_key) WHERE idempotency_key IS NOT NULL',
   // Some failed transactions turn out to be mined.
   transactions_failed: "transactions (address, ended_at) WHERE status = 'failed'",
@@ -166,11 +173,11 @@ const INDEX_LOCK = 7_202_613; // 7_202_612 is used in audit/checkpoints.ts
 export async function migrate(queries: Queries, exec: Exec, concurrently = false): Promise<string[]> {
   const applied = await migrateTo(queries, exec, NEWEST_MIGRATION);
   const [row] = await queries.query<{ some: boolean }>('SELECT EXISTS (SELECT 1 FROM transactions) AS some');
-  if (!concurrently || !row!.some) await buildIndexes(queries, exec);
+  if (!concurrently || !row!.some) await buildIndexes(queries, exec, { ...SIGNING_INDEXES, ...LIST_INDEXES });
   return applied;
 }
 
-/** Applies the migrations up to and including `target`, and returns their names. Builds none of `indexes`. */
+/** Applies the migrations up to and including `target`, and returns their names. Builds no index of a large table. */
 export async function migrateTo(queries: Queries, exec: Exec, target: number): Promise<string[]> {
   await queries.query('SELECT pg_advisory_xact_lock($1)', [LOCK]);
   // A statement that waits for a table lock blocks all others, and a backup can hold the table for minutes. Fail and
@@ -197,7 +204,10 @@ export async function migrateTo(queries: Queries, exec: Exec, target: number): P
 }
 
 /** Lists the indexes to build. `partly` marks an invalid index left by an interrupted build. */
-export function missingIndexes(queries: Queries): Promise<{ name: string; partly: boolean }[]> {
+export function missingIndexes(
+  queries: Queries,
+  indexes: typeof SIGNING_INDEXES,
+): Promise<{ name: string; partly: boolean }[]> {
   return queries.query(
     `SELECT name, indexrelid IS NOT NULL AS partly FROM unnest($1::text[]) AS name
      LEFT JOIN pg_index ON indexrelid = to_regclass(name) WHERE indisvalid IS NOT TRUE`,
@@ -213,14 +223,19 @@ export async function mayBuildIndexes(queries: Queries): Promise<boolean> {
   const [lock] = await queries.query<{ ours: boolean }>('SELECT pg_try_advisory_xact_lock($1) AS ours', [INDEX_LOCK]);
   // The server continues a build after its gateway is killed.
   const building =
-    "SELECT pid FROM pg_stat_progress_create_index WHERE relid = ANY ('{transactions,payments,approval_requests,statement_entries}'::regclass[])";
+    "SELECT pid FROM pg_stat_progress_create_index WHERE relid = ANY ('{transactions,signed_transfers,payments,approval_requests,approval_votes,statement_entries}'::regclass[])";
   return lock!.ours && (await queries.query(building)).length === 0;
 }
 
 /** @param concurrently allows writes during the build. It cannot run inside a transaction, and waits for open ones. */
-export async function buildIndexes(queries: Queries, exec: Exec, concurrently = false): Promise<void> {
+export async function buildIndexes(
+  queries: Queries,
+  exec: Exec,
+  indexes: typeof SIGNING_INDEXES,
+  concurrently = false,
+): Promise<void> {
   const how = concurrently ? 'CONCURRENTLY' : '';
-  for (const { name, partly } of await missingIndexes(queries)) {
+  for (const { name, partly } of await missingIndexes(queries, indexes)) {
     if (partly) await exec(`DROP INDEX ${how} ${name}`);
     await exec(`CREATE INDEX ${how} ${name} ON ${indexes[name]}`);
   }

@@ -137,6 +137,26 @@ test('exactly one starting gateway builds missing indexes, without a timeout and
   }
 });
 
+test('a gateway is ready while it builds the indexes of lists', async () => {
+  const isValid = async () =>
+    (await store.query("SELECT FROM pg_index WHERE indexrelid = to_regclass('payments_trigrams') AND indisvalid"))
+      .length > 0;
+  await store.query('DROP INDEX payments_trigrams');
+  const other = new PostgresStore(server.config, pino({ level: 'silent' }));
+  try {
+    // The build waits for this open transaction.
+    await store.transaction(async ({ query }) => {
+      await query('LOCK TABLE payments IN ROW EXCLUSIVE MODE');
+      await other.whenReady();
+      await other.query("INSERT INTO payments (transaction_id, reference) VALUES (gen_random_uuid(), 'invoice 1')");
+      expect(await isValid()).toBe(false);
+    });
+    await until(isValid);
+  } finally {
+    await other.close();
+  }
+});
+
 test('a migration times out on a table held by a long read instead of blocking other queries', async () => {
   await store.query('DELETE FROM schema_migrations WHERE version = 16');
   await store.query('ALTER TABLE transactions DROP COLUMN idempotency_key');

@@ -3,7 +3,8 @@ import type pg from 'pg';
 import type { Logger } from 'pino';
 import { Repeater } from '../../base/repeater.ts';
 import { throwIfFenced } from './fence.ts';
-import { buildIndexes, mayBuildIndexes, migrate, missingIndexes } from './migrate.ts';
+import { LIST_INDEXES } from './list-indexes.ts';
+import { buildIndexes, mayBuildIndexes, migrate, missingIndexes, SIGNING_INDEXES } from './migrate.ts';
 import { PostgresClient } from './postgres-client.ts';
 import { describeError, isConnectionLoss, isUnprepared, sqlState } from './postgres-errors.ts';
 import { type PostgresConfig, PostgresLogin } from './postgres-login.ts';
@@ -18,6 +19,8 @@ import {
   type Transaction,
 } from './store.ts';
 import { assertWritable, DISK_FULL } from './writable.ts';
+
+const LIST_INDEX_RETRY_MS = 10_000;
 
 export interface PostgresOptions {
   /** Connection limit, not counting the two for `Transaction.apart`. */
@@ -44,6 +47,7 @@ export class PostgresStore implements Driver {
   /** Whether to use prepared statements. Disabled once the server loses one. */
   #prepares = true;
   #builder: PostgresClient | undefined;
+  #listIndexBuild: Repeater | undefined;
 
   constructor(config: PostgresConfig, log: Logger, options: PostgresOptions = {}) {
     const { connections = 8, checkMs = 2_000, queryTimeoutMs = 20_000 } = options;
@@ -150,17 +154,37 @@ export class PostgresStore implements Driver {
   }
 
   async buildIndexes(): Promise<void> {
+    await this.#build(SIGNING_INDEXES, (indexes) => {
+      this.#lastError = 'indexes are being built';
+      this.#log.info({ indexes }, 'building indexes; signing starts when they are ready');
+    });
+    if (this.#listIndexBuild !== undefined || this.#repeater.stopped) return;
+    this.#listIndexBuild = new Repeater();
+    this.#listIndexBuild.start(() => this.#buildListIndexes(), LIST_INDEX_RETRY_MS);
+  }
+
+  async #buildListIndexes(): Promise<void> {
+    try {
+      await this.#build(LIST_INDEXES, (indexes) =>
+        this.#log.info({ indexes }, 'building indexes; lists are slow until they are ready'),
+      );
+      void this.#listIndexBuild!.stop();
+    } catch (error) {
+      this.#log.info({ reason: describeError(error as Error) }, 'the indexes of lists are not ready');
+    }
+  }
+
+  async #build(indexes: typeof LIST_INDEXES, onStart: (missing: string[]) => void): Promise<void> {
     const query = this.#unguardedQuery;
-    const missing = (await missingIndexes({ query })).map(({ name }) => name);
+    const missing = (await missingIndexes({ query }, indexes)).map(({ name }) => name);
     if (missing.length === 0) return;
     // This transaction holds the lock until all are built. It stays idle, because a build waits for transactions that
     // read or write.
     await this.unguarded(async (held) => {
       await held.query('SET LOCAL idle_in_transaction_session_timeout = 0');
       if (!(await mayBuildIndexes(held))) throw new Error('another gateway is building indexes');
-      this.#lastError = 'indexes are being built';
-      this.#log.info({ indexes: missing }, 'building indexes; signing starts when they are ready');
-      await this.#withoutLimits((client) => buildIndexes({ query }, (sql) => client.query(sql), true));
+      onStart(missing);
+      await this.#withoutLimits((client) => buildIndexes({ query }, (sql) => client.query(sql), indexes, true));
     });
   }
 
@@ -212,6 +236,7 @@ export class PostgresStore implements Driver {
 
   async close(): Promise<void> {
     void this.#repeater.stop();
+    void this.#listIndexBuild?.stop();
     for (const { reject } of this.#waiting.splice(0))
       reject(new StoreUnavailableError('the database connection was closed'));
     this.#builder?.destroy();

@@ -6,7 +6,7 @@ import { isSameUser } from '../../base/identity.ts';
 import type { TransactionIntent } from '../../base/intent.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import type { LockedAccount } from '../nonces/locked.ts';
-import { hasReference } from '../payments/history-rows.ts';
+import { hasReference } from '../payments/history-sources.ts';
 import { matchingTerms, refusePaidReference } from '../payments/references.ts';
 import type { NeedsApproval } from '../policies/authorizer.ts';
 import type { Approval, TransferApproval } from './approval.ts';

@@ -49,7 +49,7 @@ function rejectionsOf(queries: Queries, { id, kind }: AnyApproval): Promise<Reje
          FROM (SELECT recipient, address, min(line) AS line FROM own GROUP BY recipient, address) AS mine JOIN rejected_payments r USING (recipient)
          WHERE rejected_at > now() - interval '${RECIPIENT_DAYS} days') AS r
        WHERE NOT EXISTS (SELECT 1 FROM payments p JOIN approval_requests later ON later.id = p.approval_id
-         WHERE p.recipient = r.address AND later.created_at > r.rejected_at OFFSET 0))
+         WHERE p.recipient = r.address AND p.signed_at > r.rejected_at AND later.created_at > r.rejected_at OFFSET 0))
      SELECT * FROM (
        SELECT id, closed_by_issuer AS issuer, closed_by_subject AS subject, reason, created_at AS at, line,
          row_number() OVER (PARTITION BY closed_by_issuer, closed_by_subject ORDER BY rejected_at DESC) AS n

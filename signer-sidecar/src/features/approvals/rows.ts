@@ -1,6 +1,7 @@
 import type { DoubtReason } from '@quorum-operator/common/contracts/doubts.ts';
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor, FileSummary } from '@quorum-operator/common/formats/audit/entry.ts';
+import { MAY_BE_OPEN } from '../../adapters/store/list-indexes.ts';
 import { REVOKED_VOTE } from '../../adapters/store/migrations/0027-removed-users.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import type { PrivateArgs } from '../../base/private-args.ts';
@@ -28,13 +29,14 @@ import type { ApprovalContext } from './context.ts';
 export const APPROVAL_KINDS = ['payment', 'call', 'any'] as const;
 
 /** A file's approval covers one signature per row, whatever becomes of its transaction. */
-const SIGNED = `FROM (SELECT transaction_id, approval_id, approvers, unit, reference FROM payments
-    UNION ALL SELECT transaction_id, approval_id, approvers, NULL::jsonb, NULL FROM approved_calls) AS p JOIN transactions t ON t.id = p.transaction_id
-  WHERE p.approval_id = a.id AND (a.kind = 'file' OR ${mayBeMined()}) AND NOT has_unsigned_rows(a.id) OFFSET 0`;
+const SIGNED = `FROM (SELECT transaction_id, approvers, unit, reference FROM payments WHERE approval_id = a.id
+    UNION ALL SELECT transaction_id, approvers, NULL::jsonb, NULL FROM approved_calls WHERE approval_id = a.id) AS p,
+    LATERAL (SELECT * FROM transactions WHERE id = p.transaction_id OFFSET 0) AS t
+  WHERE (a.kind = 'file' OR ${mayBeMined()}) AND NOT has_unsigned_rows(a.id) OFFSET 0`;
 
 /** SQL for approval request `a`. If the block of an erased request is lost, the request counts as expired. */
 export const IS_SIGNED: string = `EXISTS (SELECT 1 ${SIGNED})`;
-export const IS_PENDING: string = `(a.closed IS NULL AND a.expires_at > clock_timestamp() AND a.terms <> 'erased' AND NOT ${IS_SIGNED})`;
+export const IS_PENDING: string = `(a.closed IS NULL AND a.may_be_unsigned AND a.expires_at > clock_timestamp() AND a.terms <> 'erased' AND NOT ${IS_SIGNED})`;
 
 const isEnabled = (userId: string): string =>
   `(${userId} IS NULL OR EXISTS (SELECT 1 FROM users u WHERE u.id = ${userId} AND u.state <> 'disabled'))`;
@@ -52,7 +54,7 @@ const LISTED_DATA = 4_096;
 const WHOLE_CALL = "'data', data";
 const LISTED_CALL = `'dataStart', left(data, ${LISTED_DATA}), 'dataBytes', octet_length(data) / 2 - 1`;
 
-const selectWith = (call: string): string => `SELECT * FROM (
+const selectWith = (call: string, requests = 'approval_requests'): string => `SELECT * FROM (
   SELECT a.*, a.amount::text AS amount_text, signed.id AS transaction_id, signed.hash, signed.nonce, signed.private_args AS private_send,
     coalesce(signed.address, a.address) AS payer, signed.unit, signed.reference AS paid_reference, ${isEnabled('a.user_id')} AS enabled,
     (SELECT summary FROM approval_files WHERE approval_id = a.id) AS file,
@@ -65,7 +67,11 @@ const selectWith = (call: string): string => `SELECT * FROM (
     (SELECT coalesce(json_agg(json_build_object('issuer', v.issuer, 'subject', v.subject, 'roles', v.roles,
        'at', v.created_at, 'valid', ${IS_VALID_VOTE}) ORDER BY v.created_at), '[]')
      FROM approval_votes v WHERE v.approval_id = a.id) AS votes
-  FROM approval_requests a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit, p.reference ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
+  FROM ${requests} a LEFT JOIN LATERAL (SELECT t.id, t.address, t.hash, t.nonce, t.private_args, p.approvers, p.unit, p.reference ${SIGNED} LIMIT 1) AS signed ON true) AS a`;
+
+/** SQL: a `ListedRow` for each of `requests`, a subquery of approval_requests. */
+export const selectListed = (requests: string): string => selectWith(LISTED_CALL, requests);
+export type ListedRow = Row<ListedCall>;
 
 interface Row<Data> {
   id: string;
@@ -137,7 +143,7 @@ function termsOf<Data extends Pick<Call, 'to'>>(row: Row<Data>): Terms<Data> {
   return { kind: 'transfer', operation, recipient: row.recipient!, reference: row.reference ?? undefined, ...funds };
 }
 
-function approvalOf<Data extends Pick<Call, 'to'>>(row: Row<Data>): StoredRequest & Terms<Data> {
+export function approvalOf<Data extends Pick<Call, 'to'>>(row: Row<Data>): StoredRequest & Terms<Data> {
   const { id, payer: address, issuer, subject, roles, state, transaction_id: transactionId, hash } = row;
   return {
     id,
@@ -186,40 +192,6 @@ export async function lockApproval(queries: Queries, id: string): Promise<Approv
 export async function approvalOfKey(queries: Queries, user: AuditActor, key: string): Promise<Approval | undefined> {
   const rest = "WHERE issuer = $1 AND subject = $2 AND expires_at > now() - interval '7 days' AND idempotency_key = $3";
   return (await select(queries, rest, [user.issuer, user.subject, key], 'approvals-key'))[0];
-}
-
-export interface ApprovalPage {
-  readonly addresses: readonly string[];
-  /** Selects what this user requested, voted on or has a stored role for. Absent for all requests. */
-  readonly viewer: Participant | undefined;
-  readonly state: ApprovalState | undefined;
-  readonly kind: (typeof APPROVAL_KINDS)[number];
-  readonly before: string | undefined;
-  readonly limit: number;
-}
-
-/** Newest first. */
-export async function listApprovals(queries: Queries, page: ApprovalPage): Promise<ListedApproval[]> {
-  const { addresses, viewer, state, before, limit, kind } = page;
-  const ofKind = kind === 'any' ? '' : `(kind = 'call') = ${kind === 'call'} AND`;
-  const rows = await queries.query<Row<ListedCall>>(
-    `${selectWith(LISTED_CALL)} WHERE ${ofKind} address = ANY ($1::text[]) AND ($5::text IS NULL OR state = $5)
-       AND ($5 IS DISTINCT FROM 'pending' OR (closed IS NULL AND expires_at > now()))
-       AND ($2::text IS NULL OR (issuer = $2 AND subject = $3) OR required_roles && $4::text[] OR EXISTS (
-         SELECT 1 FROM approval_votes v WHERE v.approval_id = a.id AND v.issuer = $2 AND v.subject = $3))
-       AND ($6::uuid IS NULL OR (created_at, id) < (SELECT created_at, id FROM approval_requests WHERE id = $6))
-     ORDER BY created_at DESC, id DESC LIMIT $7`,
-    [
-      addresses,
-      viewer?.issuer ?? null,
-      viewer?.subject ?? null,
-      viewer?.roles ?? [],
-      state ?? null,
-      before ?? null,
-      limit,
-    ],
-  );
-  return rows.map(approvalOf);
 }
 
 /** Limits the data that one list decodes. */
@@ -359,7 +331,7 @@ export async function withdrawApprovalsOf(
 
 /** For a restored database, which does not know whether a request was signed or closed after the backup. */
 export async function expireApprovals(queries: Queries): Promise<void> {
-  await queries.query(`UPDATE approval_requests a SET expires_at = now() WHERE ${IS_PENDING}`);
+  await queries.query(`UPDATE approval_requests a SET expires_at = now() WHERE expires_at > now() AND ${IS_PENDING}`);
 }
 
 const ERASED_AT_ONCE = 20;
@@ -391,14 +363,14 @@ export function countApprovals(queries: Queries): Promise<ApprovalCounts[]> {
        count(*) FILTER (WHERE expires_at > now() AND expires_at - now() < now() - created_at)::int AS expiring,
        count(*) FILTER (WHERE expires_at <= now())::int AS expired,
        coalesce(extract(epoch FROM now() - min(created_at) FILTER (WHERE expires_at > now())), 0)::int AS "oldestPendingSeconds"
-     FROM approval_requests a WHERE closed IS NULL AND expires_at > now() - interval '1 hour' AND kind <> 'call' AND NOT ${IS_SIGNED}
+     FROM approval_requests a WHERE ${MAY_BE_OPEN} AND expires_at > now() - interval '1 hour' AND kind <> 'call' AND NOT ${IS_SIGNED}
      GROUP BY address) AS undecided FULL JOIN (
        SELECT address, count(*)::int AS "stoppedFiles" FROM approval_requests a LEFT JOIN approval_runs r ON r.approval_id = a.id
        WHERE closed IS NULL AND expires_at > now() AND kind = 'file' AND (has_failed_rows OR has_unsigned_rows(a.id))
          AND coalesce(paying_until <= now(), (SELECT true FROM payments WHERE approval_id = a.id LIMIT 1))
        GROUP BY address) AS stopped USING (address) FULL JOIN (
        SELECT address, count(*)::int AS "pendingCalls" FROM approval_requests a
-       WHERE closed IS NULL AND expires_at > now() AND kind = 'call' AND NOT ${IS_SIGNED} GROUP BY address) AS calls USING (address)`,
+       WHERE ${MAY_BE_OPEN} AND expires_at > now() AND kind = 'call' AND NOT ${IS_SIGNED} GROUP BY address) AS calls USING (address)`,
     [],
     'approvals-count',
   );

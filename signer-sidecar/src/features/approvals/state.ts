@@ -20,11 +20,13 @@ import {
   tokenOf,
 } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
+import { decidedClasses } from './decided-classes.ts';
 import { withRows } from './file-rows.ts';
+import { type ApprovalPage, listApprovals, readClasses } from './list-rows.ts';
 import { stillAccepted } from './payee-review.ts';
 import { requestedAccount, requestedIntent, requestedTransfer } from './requested.ts';
 import { currentRequirement, fileRequirement } from './requirement.ts';
-import { type ApprovalPage, approvalById, listApprovals, reread } from './rows.ts';
+import { approvalById, reread } from './rows.ts';
 
 const SCAN_ROWS = 200;
 
@@ -85,28 +87,24 @@ export async function visibleApprovals(
   page: ApprovalPage,
 ): Promise<Current<ListedApproval>[]> {
   const { viewer, limit } = page;
-  // The database can select by the stored roles only, which misses the requests that a policy change gave to the viewer.
-  const scan = { ...page, limit: SCAN_ROWS, viewer: viewer && !isApprover(context, viewer) ? viewer : undefined };
+  const policies = context.policies?.engine.snapshot()?.policies ?? [];
+  const classes = viewer?.roles.length ? await readClasses(context.store) : [];
+  const decided = decidedClasses(classes, policies, viewer?.roles ?? []);
+  const scan = { ...page, limit: Math.min(limit, SCAN_ROWS) };
   const totals = new Map<string, DaySpending>();
   const visible: Current<ListedApproval>[] = [];
   for (;;) {
-    const rows = await listApprovals(context.store, scan);
+    const rows = await listApprovals(context.store, scan, decided);
     await Promise.all(rows.filter(({ state }) => state === 'pending').map((row) => context.units.read(tokenOf(row))));
     for (const row of rows) {
       const approval = await underCurrentPolicies(context, row, totals);
       if (viewer === undefined || mayView(approval, viewer)) visible.push(approval);
       if (visible.length === limit) return visible;
     }
-    if (rows.length < SCAN_ROWS) return visible;
+    if (rows.length < scan.limit) return visible;
     scan.before = rows.at(-1)!.id;
+    scan.limit = Math.min(2 * scan.limit, SCAN_ROWS);
   }
-}
-
-function isApprover({ policies }: ApprovalContext, user: Participant): boolean {
-  return (policies?.engine.snapshot()?.policies ?? []).some(({ tokens, valueApproval, callApproval }) => {
-    const ofTokens = [...(tokens?.values() ?? [])].flatMap(({ approval, mint }) => [approval, mint?.approval]);
-    return [valueApproval, callApproval, ...ofTokens].some((approval) => hasAnyRole(user, approval?.roles ?? []));
-  });
 }
 
 /** @param totals daily totals by account, so that a list reads each total once */

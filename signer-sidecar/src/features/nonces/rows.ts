@@ -75,7 +75,7 @@ export async function missingNonces(queries: Queries, address: string, from: num
   const rows = await queries.query<{ nonce: string | number }>(
     `SELECT g AS nonce FROM generate_series($2::bigint, $3::bigint) AS g
      WHERE NOT EXISTS (SELECT 1 FROM transactions t
-       WHERE t.address = $1 AND t.nonce = g AND t.status IN ('signed', 'sent', 'mined')) ORDER BY g LIMIT 64`,
+       WHERE t.address = $1 AND t.nonce = g AND t.status IN ('signed', 'sent', 'mined') OFFSET 0) ORDER BY g LIMIT 64`,
     [address, from, to - 1],
   );
   return rows.map((row) => Number(row.nonce));

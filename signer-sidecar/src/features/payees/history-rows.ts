@@ -5,7 +5,7 @@ import { fingerprint } from '../../adapters/store/migrations/0048-private-terms.
 import type { Queries } from '../../adapters/store/store.ts';
 import type { Moment, StoredVersion, VersionEdits } from './timeline.ts';
 
-/** Bounds each search of an address's or a user's payments. No index orders those of an address. */
+/** Bounds each search of an address's or a user's payments. */
 const MAX_COMPARED = 1_000;
 
 export interface NamedAddress {
@@ -57,7 +57,8 @@ export async function lastPayment(
   const [last] = await queries.query<FormerPayment>(
     `SELECT address, named_at::text AS at FROM json_to_recordset($1::json) AS w (address text, versions text[]), LATERAL (
        SELECT created_at, CASE WHEN policy_version = ANY (versions) THEN created_at ELSE '-infinity' END AS named_at
-       FROM ((SELECT created_at, policy_version FROM ${paying('payments')} AND p.recipient = w.address LIMIT ${MAX_COMPARED})
+       FROM ((SELECT created_at, policy_version FROM ${paying('(SELECT * FROM payments WHERE recipient = w.address ORDER BY signed_at DESC OFFSET 0)')}
+           LIMIT ${MAX_COMPARED})
          UNION ALL SELECT paid_at, policy_version FROM paid_payees WHERE payee = ${fingerprint('w.address')}) AS signed) AS paid
      ORDER BY named_at DESC, created_at DESC LIMIT 1`,
     [JSON.stringify(addresses)],
@@ -72,10 +73,12 @@ export async function isPaidSince(
   since: string,
   payer: AuditActor | undefined,
 ): Promise<boolean> {
-  const candidates = `(SELECT * FROM payments WHERE recipient = $1 AND approval_id IS NOT NULL
-    UNION ALL (SELECT * FROM payments WHERE recipient = $1 AND $5::text IS NOT NULL LIMIT ${MAX_COMPARED})
-    UNION ALL SELECT * FROM payments WHERE transaction_id = ANY (ARRAY(
-      SELECT id FROM transactions WHERE issuer = $4 AND subject = $5 ORDER BY created_at DESC LIMIT ${MAX_COMPARED})))`;
+  const sinceThen = 'SELECT * FROM payments WHERE recipient = $1 AND signed_at > $3::text::timestamptz';
+  const candidates = `((${sinceThen} AND approval_id IS NOT NULL ORDER BY signed_at)
+    UNION ALL (${sinceThen} AND $5::text IS NOT NULL ORDER BY signed_at LIMIT ${MAX_COMPARED})
+    UNION ALL SELECT own.* FROM (SELECT id FROM transactions WHERE issuer = $4 AND subject = $5
+      AND created_at > $3::text::timestamptz ORDER BY created_at DESC LIMIT ${MAX_COMPARED}) AS sent,
+      LATERAL (SELECT * FROM payments WHERE transaction_id = sent.id OFFSET 0) AS own)`;
   const found = await queries.query(
     `SELECT 1 FROM ${paying(candidates)} AND p.recipient = $1 AND policy_version = ANY ($2::text[])
        AND (SELECT outcome <> 'moved' FROM payment_outcomes WHERE transaction_id = p.transaction_id) IS NOT TRUE

@@ -7,6 +7,7 @@ import { IS_PENDING } from '../approvals/rows.ts';
 import type { FileRow } from '../payments/file.ts';
 import { IS_UNPAID } from '../payments/outcome-rows.ts';
 import { holdsReference } from '../payments/references.ts';
+import { UNFINISHED } from '../transactions/rows.ts';
 
 const matching = (table: string): string => `LATERAL (SELECT * FROM ${table} WHERE reference = wanted.key
   UNION ALL SELECT * FROM ${table} WHERE ${IS_UNUSUAL} AND reference_key(reference) = wanted.key OFFSET 0)`;
@@ -65,7 +66,7 @@ export async function requestsOf(
 
 /** Returns the transactions among `ids` that wait for a block. */
 export async function stillUnmined(queries: Queries, ids: readonly string[]): Promise<string[]> {
-  const sql = "SELECT id FROM transactions WHERE id = ANY ($1::uuid[]) AND status IN ('signed', 'sent')";
+  const sql = `SELECT id FROM transactions WHERE id = ANY ($1::uuid[]) AND ${UNFINISHED}`;
   return (await queries.query<{ id: string }>(sql, [ids])).map(({ id }) => id);
 }
 

@@ -1,13 +1,15 @@
 import type { Unit } from '@quorum-operator/common/ethereum/amounts.ts';
 import type { AuditActor, Payment } from '@quorum-operator/common/formats/audit/entry.ts';
 import { keccak256 } from 'ethers';
-import type { Queries } from '../../adapters/store/store.ts';
+import { type Bind, newestFirst } from '../../adapters/store/newest-first.ts';
+import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { PrivateSend } from '../../base/private-args.ts';
 import { readPrivateSend } from '../../base/private-args.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import { versionOf } from '../payees/history-rows.ts';
 import type { Moment, Window } from '../payees/timeline.ts';
 import { ofApproval, STATUS } from '../transactions/rows.ts';
+import { hasReference, sourcesOf, spellingsOf } from './history-sources.ts';
 
 /**
  * - `accepted`: the request was received. It is stored in the same commit as `signed`, so it cannot be lost in between.
@@ -64,14 +66,12 @@ type Filters = Partial<Record<keyof typeof FILTERS, string | undefined>>;
 /** A payment in doubt is stored as mined (migration 0030). */
 const STATE = `CASE WHEN replaced_by IS NULL THEN ${STATUS} ELSE 'replaced' END`;
 
-/** SQL: the `reference` of a payment or approval request looks the same as the text `value` (migration 0024). */
-export const hasReference = (value: string): string =>
-  `reference = ANY ((SELECT reference_spellings(${value}))::text[])`;
+const cursorOf = (columns: string, id: string): string =>
+  `SELECT ${columns} FROM transactions WHERE id = ${id}::uuid UNION ALL SELECT ${columns} FROM signed_transfers WHERE id = ${id}::uuid`;
 
 /** SQL conditions, in which `?` is the filter's value. */
 const FILTERS = {
-  // The first condition lets Postgres use the partial indexes on `status`.
-  state: `status IN (?, replace(?, 'sent', 'signed'), replace(?, 'replaced', 'mined')) AND ${STATE} = ?`,
+  state: `${STATE} = ?`,
   account: inLineage('address', '?'),
   user: 'subject = ?',
   token: "transaction_id IS NOT NULL AND coalesce(token, 'native') = lower(?)",
@@ -85,8 +85,7 @@ const FILTERS = {
   policyVersion: 'policy_version = lower(?)',
   since: 'created_at >= ?::timestamptz',
   until: 'created_at < ?::timestamptz',
-  before: `(created_at, nonce, id) < (SELECT created_at, nonce, id FROM transactions WHERE id = ?::uuid
-    UNION ALL SELECT created_at, nonce, id FROM signed_transfers WHERE id = ?::uuid)`,
+  before: `(created_at, nonce, id) < (${cursorOf('created_at, nonce, id', '?')})`,
 } as const;
 
 const SENT_OR_APPROVED =
@@ -110,8 +109,7 @@ export interface PayeePayments {
   readonly windows: readonly Window[];
 }
 
-/** @param bind returns the placeholder of a value */
-function paidTo({ organization, windows }: PayeePayments, bind: (value: unknown) => string): string {
+function paidTo({ organization, windows }: PayeePayments, bind: Bind): string {
   const toAny = (some: readonly Window[]): string =>
     `recipient = ANY (${bind(some.map(({ address }) => address))}::text[])`;
   const shared = windows.filter(({ from, to }) => from > 0 || to !== undefined);
@@ -122,11 +120,12 @@ function paidTo({ organization, windows }: PayeePayments, bind: (value: unknown)
     WHERE w.address = recipient AND int4range(w."from", w."to") @> ${versionOf(bind(organization))})))`;
 }
 
-/** Returns a regular expression, because ILIKE ignores the case of letters beyond ASCII only in some locales. */
+/** Returns a regular expression for the text in any letter case. */
 function anyCase(text: string): string {
   const escaped = (letters: string): string => letters.replace(/[^\w\P{ASCII}]/gu, '\\$&');
-  const spellings = (letter: string): string[] => [...new Set([letter, letter.toLowerCase(), letter.toUpperCase()])];
-  return [...text.normalize('NFC')].map((letter) => `(?:${spellings(letter).map(escaped).join('|')})`).join('');
+  return spellingsOf(text)
+    .map((letter) => `(?:${letter.map(escaped).join('|')})`)
+    .join('');
 }
 
 const COLUMNS = `id, hash, address, nonce, ${STATE} AS status, node, issuer, subject, accepted_at, created_at, sent_at, ended_at,
@@ -143,12 +142,15 @@ const SIGNED_TRANSFERS = `(SELECT *, 'request' AS purpose, NULL::timestamptz AS 
   FROM signed_transfers s
   WHERE NOT EXISTS (SELECT 1 FROM transactions same WHERE same.hash = s.hash AND same.status <> 'failed'))`;
 
-/** Queries each table apart, so that each uses its indexes. `order` includes the limit. */
-function selectViews(condition: string, order: string): string {
+/**
+ * Selects the transactions that `key` finds in an index, and that meet `condition`. `OFFSET 0` keeps both lookups on
+ * their indexes, whatever the statistics say.
+ */
+function selectViews(key: string, condition = 'true'): string {
   const part = (table: string, signedOnly: boolean): string =>
-    `(SELECT ${COLUMNS}, ${signedOnly} AS signed_only FROM ${table} t LEFT JOIN payments p ON p.transaction_id = t.id
-      WHERE ${condition} ORDER BY ${order})`;
-  return `SELECT * FROM (${part('transactions', false)} UNION ALL ${part(SIGNED_TRANSFERS, true)}) AS found ORDER BY ${order}`;
+    `SELECT ${COLUMNS}, ${signedOnly} AS signed_only FROM (SELECT * FROM ${table} t WHERE ${key} OFFSET 0) AS t
+     LEFT JOIN LATERAL (SELECT * FROM payments WHERE transaction_id = t.id OFFSET 0) AS p ON true WHERE ${condition}`;
+  return `SELECT * FROM (${part('transactions', false)} UNION ALL ${part(SIGNED_TRANSFERS, true)}) AS found`;
 }
 
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
@@ -157,9 +159,9 @@ const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 export async function transactionById(queries: Queries, id: string): Promise<TransactionView | undefined> {
   const isHash = /^0x[0-9a-f]{64}$/i.test(id);
   if (!isHash && !UUID.test(id)) return undefined;
-  const find = async (condition: string): Promise<Record<string, unknown> | undefined> => {
+  const find = async (key: string): Promise<Record<string, unknown> | undefined> => {
     const order = "status IN ('failed', 'replaced'), created_at DESC LIMIT 1";
-    const sql = selectViews(`${condition} AND purpose = 'request'`, order);
+    const sql = `${selectViews(key, "purpose = 'request'")} ORDER BY ${order}`;
     return (await queries.query<Record<string, unknown>>(sql, [id.toLowerCase()]))[0];
   };
   const row = isHash
@@ -169,20 +171,36 @@ export async function transactionById(queries: Queries, id: string): Promise<Tra
 }
 
 export async function transactionsByIds(queries: Queries, ids: readonly string[]): Promise<TransactionView[]> {
-  const sql = selectViews('id = ANY ($1::uuid[])', 'block_number, nonce');
+  const sql = `SELECT found.* FROM (SELECT DISTINCT unnest($1::uuid[]) AS wanted) AS ids,
+    LATERAL (${selectViews('id = wanted')} OFFSET 0) AS found ORDER BY block_number, nonce`;
   return (await queries.query<Record<string, unknown>>(sql, [ids])).map(viewOf);
 }
 
 /** Newest first. Transactions of one commit share a timestamp and are ordered by nonce. */
 export async function listTransactions(
-  queries: Queries,
+  store: Store,
   owner: AuditActor | undefined,
-  { limit, payments, payee, search, ...filters }: Page,
+  request: Page,
 ): Promise<TransactionView[]> {
-  const parameters: unknown[] = [limit];
+  const page = { ...request, before: UUID.test(request.before ?? '') ? request.before : undefined };
+  if (owner && page.approver === undefined && (page.user ?? owner.subject) !== owner.subject) return [];
+  const sender = owner && page.approver === undefined ? { issuer: owner.issuer, user: owner.subject } : {};
+  const text = (value: string | undefined, bind: Bind): string => `${bind(value ?? null)}::text`;
+  const rows = await newestFirst<Record<string, unknown>>(store, {
+    sources: await sourcesOf(store, { ...page, ...sender }),
+    from: (bind) => `${text(page.since, bind)}::timestamptz`,
+    to: (bind) => `least(${text(page.until, bind)}::timestamptz, (${cursorOf('created_at', text(page.before, bind))}))`,
+    row: (bind) => selectViews('id = candidate.id', conditionOf(owner, page, bind)),
+    ties: 'nonce DESC, listed.id DESC',
+    limit: page.limit,
+  });
+  return rows.map(viewOf);
+}
+
+function conditionOf(owner: AuditActor | undefined, { payments, payee, search, ...filters }: Page, bind: Bind): string {
   const conditions = ["purpose = 'request'", ...(payments ? ['transaction_id IS NOT NULL'] : [])];
   const where = (sql: string, value: string | undefined): void => {
-    if (value !== undefined) conditions.push(sql.replaceAll('?', () => `$${parameters.push(value)}::text`));
+    if (value !== undefined) conditions.push(sql.replaceAll('?', () => `${bind(value)}::text`));
   };
   if (owner !== undefined && filters.approver !== undefined) {
     where(SENT_OR_APPROVED, JSON.stringify([{ issuer: owner.issuer, subject: owner.subject }]));
@@ -190,16 +208,10 @@ export async function listTransactions(
     where('issuer = ?', owner?.issuer);
     where('subject = ?', owner?.subject);
   }
-  const bind = (value: unknown): string => `$${parameters.push(value)}`;
   if (payee) conditions.push(paidTo(payee, bind));
   if (search) conditions.push(`(reference ~ ${bind(anyCase(search.text))} OR ${paidTo(search, bind)})`);
-  if (!UUID.test(filters.before ?? '')) filters.before = undefined;
   for (const [name, sql] of Object.entries(FILTERS)) where(sql, filters[name as keyof Filters]);
-  const rows = await queries.query<Record<string, unknown>>(
-    selectViews(conditions.join(' AND '), 'created_at DESC, nonce DESC, id DESC LIMIT $1'),
-    parameters,
-  );
-  return rows.map(viewOf);
+  return conditions.join(' AND ');
 }
 
 export interface SignedBytes {

@@ -2,7 +2,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
 import { areNewReferences } from '../nonces/new-references.ts';
-import { hasReference } from './history-rows.ts';
+import { hasReference } from './history-sources.ts';
 import { unsavedWithReference } from './references.ts';
 
 const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));

@@ -7,7 +7,8 @@ import { inLineage } from '../accounts/lineages.ts';
 import type { LockedAccount } from '../nonces/locked.ts';
 import { paymentOf } from '../policies/disclosure.ts';
 import { mayBeMined } from '../transactions/rows.ts';
-import { hasReference, transactionById } from './history-rows.ts';
+import { transactionById } from './history-rows.ts';
+import { hasReference } from './history-sources.ts';
 import { IS_UNPAID } from './outcome-rows.ts';
 
 /** SQL for the payment of transaction `t`, given the key and the nonce of a new transfer. */
@@ -27,8 +28,9 @@ export async function paymentWithReference(
   except?: string,
 ): Promise<string | undefined> {
   const [row] = await queries.query<{ id: string }>(
-    `SELECT t.id FROM payments p JOIN transactions t ON t.id = p.transaction_id
-     WHERE ${hasReference('$2')} AND ${inLineage('t.address', '$1')} AND t.id IS DISTINCT FROM $4::uuid
+    `SELECT t.id FROM (SELECT * FROM payments WHERE ${hasReference('$2')} OFFSET 0) AS p,
+       LATERAL (SELECT * FROM transactions WHERE id = p.transaction_id OFFSET 0) AS t
+     WHERE ${inLineage('t.address', '$1')} AND t.id IS DISTINCT FROM $4::uuid
        AND ${holdsReference('$1', '$3')}
      ORDER BY ${IS_UNPAID}, t.created_at LIMIT 1`,
     [address, reference, nonce ?? null, except ?? null],

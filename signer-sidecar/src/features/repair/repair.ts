@@ -11,7 +11,7 @@ import { openTransactions } from '../transactions/rows.ts';
 import { PASS_SIZE, type Pass, type RepairContext, type RepairOptions } from './context.ts';
 import { closeGaps } from './nonce-gaps.ts';
 import { type Resent, resendWindow } from './resend.ts';
-import { recheckAbandoned, UsedNonces } from './used-nonces.ts';
+import { UsedNonces } from './used-nonces.ts';
 
 const FORGET_KEYS_MS = 3_600_000;
 /** A single failure may be transient. Warn after this many in a row, and then about once a minute. */
@@ -144,7 +144,7 @@ export class Repair {
     const used = open.filter(({ nonce }) => nonce < latest);
     const waiting = open.filter(({ nonce }) => nonce >= latest);
     const mined = await this.#attempt(account, 'fetching receipts', () => this.#usedNonces.settle(pass, used));
-    await this.#attempt(account, 'rechecking abandoned transactions', () => recheckAbandoned(pass));
+    await this.#attempt(account, 'rechecking abandoned transactions', () => this.#usedNonces.recheckAbandoned(pass));
     const ifCompared = async <T>(step: string, work: () => Promise<T>) =>
       isCompared && this.#attempt(account, step, work);
     const sent = await ifCompared('resending transactions', () => resendWindow(pass, open, heldFrom));

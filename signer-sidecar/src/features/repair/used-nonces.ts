@@ -1,13 +1,16 @@
 /** Records what became of stored transactions whose nonce the chain has used. */
 import { receiptsOf } from '../../adapters/geth/receipts.ts';
 import { settleLostNonce } from '../replacements/lost-nonce.ts';
-import { rowById, uncomparedBelow } from '../replacements/rows.ts';
+import { rowById, uncomparedBetween } from '../replacements/rows.ts';
 import { markMined, type OpenTransaction } from '../transactions/rows.ts';
 import type { Pass } from './context.ts';
 import { failedBelow } from './rows.ts';
 
 /** Finding the transaction that took a nonce can need 30 calls. */
 const SEARCHES_AT_ONCE = 32;
+/** A pass searches the abandoned transactions of these nonces again, and all others only at this interval. */
+const RECENT_NONCES = 1_000;
+const FULL_SEARCH_MS = 600_000;
 
 export class UsedNonces {
   /**
@@ -15,6 +18,8 @@ export class UsedNonces {
    * replaced.
    */
   readonly #suspects = new Map<string, ReadonlySet<string>>();
+  /** By account, the nonce below which no abandoned transaction was left to compare, and when to search them all again. */
+  readonly #compared = new Map<string, { below: number; until: number }>();
 
   /**
    * Marks open transactions as mined or replaced.
@@ -31,19 +36,24 @@ export class UsedNonces {
     this.#suspects.set(address, new Set(missing.map(({ id }) => id)));
     return used.length - missing.length;
   }
-}
 
-/** A stalled or restarted node, or another sender, may have got an abandoned transaction's call mined anyway. */
-export async function recheckAbandoned(pass: Pass): Promise<void> {
-  const { store, node, latest, log } = pass;
-  const { address } = pass.account;
-  const failed = await failedBelow(store, address, latest);
-  const receipts = await recordReceipts(pass, failed);
-  for (const { nonce, hash } of failed.filter((_, index) => receipts[index] !== undefined))
-    log.warn({ account: address, nonce: Number(nonce), hash }, 'an abandoned transaction was mined');
-  const lost = await uncomparedBelow(store, address, latest, SEARCHES_AT_ONCE);
-  if (lost.length > 0) await pass.allocator.compareTaken(address, lost.at(-1)!.nonce);
-  for (const row of lost) await settleLostNonce(store, node, row);
+  /** A stalled or restarted node, or another sender, may have got an abandoned transaction's call mined anyway. */
+  async recheckAbandoned(pass: Pass): Promise<void> {
+    const { store, node, latest, log } = pass;
+    const { address } = pass.account;
+    const failed = await failedBelow(store, address, latest);
+    const receipts = await recordReceipts(pass, failed);
+    for (const { nonce, hash } of failed.filter((_, index) => receipts[index] !== undefined))
+      log.warn({ account: address, nonce: Number(nonce), hash }, 'an abandoned transaction was mined');
+    const now = performance.now();
+    const known = this.#compared.get(address);
+    const { below, until } = known && known.until > now ? known : { below: 0, until: now + FULL_SEARCH_MS };
+    const from = Math.min(below, latest) - RECENT_NONCES;
+    const lost = await uncomparedBetween(store, address, from, latest, SEARCHES_AT_ONCE);
+    if (lost.length === 0) this.#compared.set(address, { below: latest, until });
+    else await pass.allocator.compareTaken(address, lost.at(-1)!.nonce);
+    for (const row of lost) await settleLostNonce(store, node, row);
+  }
 }
 
 async function recordReceipts(

@@ -25,7 +25,7 @@ const SELECT = `SELECT id, address, nonce::float8 AS nonce, status, purpose, raw
     coalesce(earlier_hashes, '{}') AS "earlierHashes", private_args AS "privateArgs",
     p.transaction_id IS NOT NULL AS "isPayment", ${ofApproval('approval_id')} AS "approvalId",
     status IN ('signed', 'sent') AND ${IS_HELD} AS "isHeld"
-  FROM transactions t LEFT JOIN payments p ON p.transaction_id = t.id`;
+  FROM transactions t LEFT JOIN LATERAL (SELECT * FROM payments WHERE transaction_id = t.id OFFSET 0) AS p ON true`;
 
 const IS_LIVE = "status IN ('signed', 'sent', 'mined')";
 
@@ -44,18 +44,19 @@ export async function rowAtNonce(
 }
 
 /** Lists abandoned transactions, and replaced ones without `replaced_by`, whose nonce no stored transaction holds. */
-export function uncomparedBelow(
+export function uncomparedBetween(
   queries: Queries,
   address: string,
-  nonce: number,
+  from: number,
+  below: number,
   limit: number,
 ): Promise<ReplaceableRow[]> {
   return queries.query(
-    `${SELECT} WHERE address = $1 AND nonce < $2 AND status IN ('failed', 'replaced') AND replaced_by IS NULL
+    `${SELECT} WHERE address = $1 AND nonce >= $4 AND nonce < $2 AND status IN ('failed', 'replaced') AND replaced_by IS NULL
        AND purpose = 'request' AND (sent_at IS NOT NULL OR (status = 'failed' AND followed)) AND NOT EXISTS (
-       SELECT 1 FROM transactions m WHERE m.address = t.address AND m.nonce = t.nonce AND m.${IS_LIVE})
+       SELECT 1 FROM transactions m WHERE m.address = t.address AND m.nonce = t.nonce AND m.${IS_LIVE} OFFSET 0)
      ORDER BY t.nonce DESC LIMIT $3`,
-    [address, nonce, limit],
+    [address, below, limit, from],
     'transactions-uncompared',
   );
 }

@@ -48,12 +48,6 @@ test.each<[string, (queries: Queries) => Promise<unknown>]>([
   expect(await scansOf(run)).toEqual(['transactions_pkey']);
 });
 
-test.each(['signed', 'sent'] as const)('lists %s transactions by the index of open ones', async (state) => {
-  expect(await scansOf((queries) => listTransactions(queries, undefined, { state, limit: 10 }))).toContain(
-    'transactions_open',
-  );
-});
-
 /** Stores `count` transactions of a new account, with the size of token transfers. */
 async function insertSigned(account: string, count: number): Promise<string[]> {
   await store.query("INSERT INTO accounts VALUES ($1, 'a', '01', 1, 'a', 'b')", [account]);

@@ -29,10 +29,10 @@ export async function insertSignedTransfer(queries: Queries, transfer: SignedTra
 }
 
 /** A replaced transfer is checked again for a while, in case a lagging node lacked its receipt. */
-const IS_OPEN = "status <> 'mined' AND (status = 'signed' OR ended_at > now() - interval '10 minutes')";
+const IS_OPEN = "status <> 'mined' AND coalesce(ended_at, 'infinity') > now() - interval '10 minutes'";
 
 export async function hasOpenTransfers(queries: Queries, address: string): Promise<boolean> {
-  const sql = `SELECT 1 FROM signed_transfers WHERE address = $1 AND ${IS_OPEN} LIMIT 1`;
+  const sql = `SELECT 1 FROM signed_transfers WHERE address = $1 AND ${IS_OPEN} ORDER BY coalesce(ended_at, 'infinity') LIMIT 1`;
   return (await queries.query(sql, [address], 'transfers-open')).length > 0;
 }
 
@@ -44,8 +44,8 @@ export async function openTransfers(
   limit: number,
 ): Promise<OpenTransfer[]> {
   const rows = await queries.query<{ id: string; hash: string; private_args: string | null }>(
-    `SELECT id, hash, private_args FROM signed_transfers WHERE address = $1 AND nonce < $2 AND ${IS_OPEN}
-     ORDER BY status <> 'signed', private_args IS NOT NULL, nonce LIMIT $3`,
+    `SELECT id, hash, private_args FROM (SELECT * FROM signed_transfers WHERE address = $1 AND ${IS_OPEN} OFFSET 0) AS open
+     WHERE nonce < $2 ORDER BY status <> 'signed', private_args IS NOT NULL, nonce LIMIT $3`,
     [address, used, limit],
   );
   return rows.map(({ id, hash, private_args: args }) => ({ id, hash, privateSend: readPrivateSend(args) }));
