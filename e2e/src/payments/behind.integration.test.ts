@@ -66,7 +66,7 @@ async function freezeBacklog(meanwhile: () => Promise<unknown>): Promise<void> {
   expect(await payables.repeat(payables.add(2))).toBe(false);
   // Three passes of the repair loop.
   await payables.during(sleep(6_000));
-  expect(await minedCount()).toBe(seen);
+  expect(await payables.lastPaidNonce()).toBeLessThan(seen);
   if (random(2) === 0) await payables.administer('/default/cancel-held', {});
   await payables.administer('/default/unfreeze', {});
 }

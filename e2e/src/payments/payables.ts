@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
-import { toBeHex } from 'ethers';
+import { type Log, toBeHex } from 'ethers';
 import { erc20, type Treasury } from './treasury.ts';
 
 /** What identifies a request when it is repeated. */
@@ -125,8 +125,17 @@ export class Payables {
     await until(
       async () => (await chain.getTransactionCount(account, 'pending')) === (await chain.getTransactionCount(account)),
     );
+    return (await this.#transfers()).map((each) => erc20.parseLog(each)!.args.to.toLowerCase()).sort();
+  }
+
+  /** Returns the nonce of the last mined payment. A filler uses a nonce too, but pays nothing. */
+  async lastPaidNonce(): Promise<number> {
+    return (await (await this.#transfers()).at(-1)!.getTransaction()).nonce;
+  }
+
+  #transfers(): Promise<Log[]> {
+    const { chain, account } = this.#treasury;
     const topics = erc20.encodeFilterTopics('Transfer', [account]);
-    const logs = await chain.getLogs({ address: this.#token, topics, fromBlock: 0 });
-    return logs.map((each) => erc20.parseLog(each)!.args.to.toLowerCase()).sort();
+    return chain.getLogs({ address: this.#token, topics, fromBlock: 0 });
   }
 }

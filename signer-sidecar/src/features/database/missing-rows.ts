@@ -66,7 +66,8 @@ export async function recordMissing(queries: Queries, missing: MissingNonces): P
   const { address, first, next, count, block } = missing;
   await queries.query(
     `INSERT INTO missing_nonces AS m (address, first, next, count, block) VALUES ($1, $2, $3, $4, $5)
-     ON CONFLICT (address) DO UPDATE SET next = $3, count = m.count + $4, block = $5`,
+     ON CONFLICT (address) DO UPDATE SET first = least(m.first, $2), next = greatest(m.next, $3), count = m.count + $4,
+       block = CASE WHEN $3 > m.next THEN $5 ELSE m.block END`,
     [address, first, next, count, block],
   );
 }

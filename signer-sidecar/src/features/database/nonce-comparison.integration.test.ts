@@ -124,6 +124,29 @@ test.each([
   expect(await count()).toBe(4);
 });
 
+test('freezes after a restore into the running server, although the last nonce read from the node is older', async () => {
+  await restart();
+  const hash = await pay('0');
+  await store.query('DELETE FROM idempotency_keys');
+  await store.query('DELETE FROM transactions WHERE hash = $1', [hash]);
+  await store.query('UPDATE nonces SET next = 0, compared = 0 WHERE address = $1', [address]);
+  // Like pg_restore, this gives the table a new file.
+  await store.query('VACUUM FULL nonces');
+  await signer!.context.allocator.locked(address, async () => ({}), 0);
+  expect(await listed()).toEqual([hash]);
+});
+
+test('lists a missing transaction that is found after later ones', async () => {
+  await restart();
+  const hashes = [await pay('0'), await pay('1'), await pay('2')];
+  for (const hash of hashes) await lose(hash, 2);
+  await restart();
+  await expect(pay('3')).rejects.toMatchObject(FROZEN);
+  expect(await listed()).toEqual([hashes[2]]);
+  for (const nonce of [0, 1]) await signer!.context.allocator.compareTaken(address, nonce);
+  expect([await missing(), await listed()]).toEqual([3, hashes.toReversed()]);
+});
+
 test('stops a second gateway that has just read that the account is not frozen', async () => {
   await restart();
   await pay('0');

@@ -16,7 +16,7 @@ import { lockNonceOnServer } from '../nonces/failover-rows.ts';
 import type { NonceCheck, NonceState } from '../nonces/nonce-check.ts';
 import { setCompared } from '../nonces/rows.ts';
 import { findMissing, freezeBehind } from './behind.ts';
-import { firstUncompared, type MissingNonces } from './missing-rows.ts';
+import { firstUncompared, type MissingNonces, readMissing } from './missing-rows.ts';
 
 export interface NonceComparisonParts extends AuditedStore {
   readonly chain: ChainClient;
@@ -29,10 +29,10 @@ export interface NonceComparisonParts extends AuditedStore {
 
 export class NonceComparison implements NonceCheck {
   readonly #parts: NonceComparisonParts;
-  /** By address, the database server whose open transactions were compared too. */
-  readonly #servers = new Map<string, string>();
-  /** The database server in use, and when this gateway first saw it, as Unix time in seconds. */
-  #seen: { server: string; since: number } | undefined;
+  /** By address, the database storage whose open transactions were compared too. */
+  readonly #storages = new Map<string, string>();
+  /** The database storage in use, and when this gateway first saw it, as Unix time in seconds. */
+  #seen: { storage: string; since: number } | undefined;
 
   constructor(parts: NonceComparisonParts) {
     this.#parts = parts;
@@ -46,18 +46,18 @@ export class NonceComparison implements NonceCheck {
       .flatMap((key) => (key.address !== address && configured.has(key.address) ? key.address : []));
   }
 
-  isDue(address: string, { next, floor, compared, server }: NonceState, through = -1): boolean {
-    return this.#servers.get(address) !== server || Math.max(next, floor) > Math.max(compared ?? -1, through);
+  isDue(address: string, { next, floor, compared, storage }: NonceState, through = -1): boolean {
+    return this.#storages.get(address) !== storage || Math.max(next, floor) > Math.max(compared ?? -1, through);
   }
 
   /** Reads the chain without the account's lock, and then records the result under it. */
   async compare(address: string, state: NonceState, from?: number): Promise<number> {
     const { store, chain, accounts } = this.#parts;
     const account = accounts.all().find((key) => key.address === address)!;
-    const { server } = state;
+    const { storage } = state;
     const node = oneNode(chain);
-    const isFirst = this.#servers.get(address) !== server;
-    if (this.#seen?.server !== server) this.#seen = { server, since: Date.now() / 1000 };
+    const isFirst = this.#storages.get(address) !== storage;
+    if (this.#seen?.storage !== storage) this.#seen = { storage, since: Date.now() / 1000 };
     if (isFirst && (await isLagging(node, this.#seen.since))) throw nodeLagging();
     const find = async () => {
       const [latest, pending] = await Promise.all([getNonce(node, address), getNonce(node, address, 'pending')]);
@@ -66,7 +66,12 @@ export class NonceComparison implements NonceCheck {
       // The history of an imported key ends where the signer first sees the key.
       const start = account.imported ? next : 0;
       const first = await firstUncompared(store, address, { start, withOpen: isFirst, from });
-      const missing = await findMissing(store, node, address, { first, next, queued });
+      // A nonce that was allocated twice is noticed only once it is mined, which can be after later ones were reported.
+      const [reported] = from === undefined ? [] : await readMissing(store, [address]);
+      const earlier = reported && { first: from!, next: Math.min(reported.first, next) };
+      const missing =
+        (earlier && (await findMissing(store, node, address, earlier))) ??
+        (await findMissing(store, node, address, { first, next, queued }));
       return { missing, next, explained: Math.max(latest, state.compared === null ? start : 0) };
     };
     // A transaction can be mined, dropped or repriced between two calls, so only a repeated finding counts.
@@ -77,21 +82,21 @@ export class NonceComparison implements NonceCheck {
     }
     await this.#record(account, state, found.missing, found.explained);
     this.#parts.freezes.expireLease();
-    this.#servers.set(address, server);
+    this.#storages.set(address, storage);
     return found.next;
   }
 
   /** @param explained without missing transactions, the new value of `compared` */
   async #record(
     { address, keyId, usedElsewhere }: Account,
-    { server, floor }: NonceState,
+    { storage, floor }: NonceState,
     missing: MissingNonces | undefined,
     explained: number,
   ): Promise<void> {
     const { audit, log, onForeign } = this.#parts;
     const isNew = await auditedChange(this.#parts, async (queries, record) => {
       const lock = await lockNonceOnServer(queries, address, floor);
-      if (lock.server !== server) throw databaseUnavailable(new Error('the database server has changed'));
+      if (lock.storage !== storage) throw databaseUnavailable(new Error('the database was restarted or restored'));
       const compared = lock.compared ?? 0;
       if (missing === undefined || usedElsewhere) {
         // A frozen account stays due, so that each gateway reads the freeze before its next signature.
@@ -100,7 +105,8 @@ export class NonceComparison implements NonceCheck {
         return missing !== undefined;
       }
       // Another gateway may have reported the same nonces meanwhile.
-      if (missing.first < (await firstUncompared(queries, address, { start: 0, from: missing.first }))) return false;
+      const [reported] = await readMissing(queries, [address]);
+      if (reported !== undefined && missing.first < reported.next && missing.next > reported.first) return false;
       // Below every nonce, so that the account is due even at a gateway whose node lacks these transactions.
       await setCompared(queries, address, -1);
       await freezeBehind(queries, record, audit.node, { ...missing, keyId });

@@ -1,5 +1,5 @@
 import type { Queries } from '../../adapters/store/store.ts';
-import { IS_UNCHECKED, SERVER } from '../../adapters/store/writable.ts';
+import { IS_UNCHECKED, SERVER, STORAGE } from '../../adapters/store/writable.ts';
 import { addSpending } from '../policies/spending-rows.ts';
 import { insertTransactions, type NewTransaction } from '../transactions/rows.ts';
 import { countKnown, lockNonce } from './rows.ts';
@@ -80,12 +80,14 @@ export interface NonceRow {
   /** Every lower nonce is explained by the records, or reported as missing. Null until the first comparison. */
   readonly compared: number | null;
   readonly server: string;
+  /** See `STORAGE`. Unlike `server`, it also changes with a restore into the running server. */
+  readonly storage: string;
   /** Whether a gateway has yet to check the server. */
   readonly unchecked: boolean;
 }
 
 const NONCE_ROW = `SELECT next::float8 AS next, compared::float8 AS compared, ${SERVER} AS server,
-  ${IS_UNCHECKED} AS unchecked FROM nonces WHERE address = $1`;
+  ${STORAGE} AS storage, ${IS_UNCHECKED} AS unchecked FROM nonces WHERE address = $1`;
 
 export async function readNonceRow(queries: Queries, address: string): Promise<NonceRow | undefined> {
   return (await queries.query<NonceRow>(NONCE_ROW, [address], 'nonces-read-on-server'))[0];
