@@ -19,6 +19,7 @@ import { receiptBench } from './gateway/receipt.ts';
 import { statementBench } from './gateway/statement.ts';
 import { tokenRulesBench } from './gateway/token-rules.ts';
 import { backlogBench, transferBench } from './gateway/transfer.ts';
+import { growthBenches } from './growth/growth.ts';
 import { ledgerBench } from './ledger/ledger.ts';
 import { bringUpBench } from './operator/bring-up.ts';
 import { steadyBench } from './operator/steady.ts';
@@ -48,6 +49,7 @@ const benches: readonly Bench[] = [
   followingBench,
   statementBench,
   fullBlockBench,
+  ...growthBenches,
   idleTenantsBench,
   idleMemoryBench,
   tenantTransferBench,

@@ -65,6 +65,24 @@ export function treeCpuSeconds(...ancestors: number[]): number {
     .reduce((sum, facts) => sum + facts.cpuSeconds + facts.exitedCpuSeconds, 0);
 }
 
+/**
+ * CPU time of a process with one thread and of its children, such as Postgres, to the nanosecond. Only children that have
+ * exited are counted in clock ticks.
+ */
+export function preciseCpuMs(parent: number): number {
+  const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'utf8').split(' ').filter(Boolean);
+  const msOf = (pid: string | number): number => {
+    try {
+      return Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, 'utf8'), 10) / 1e6;
+    } catch {
+      return 0; // the child has exited since it was listed
+    }
+  };
+  return (
+    [parent, ...children].reduce<number>((sum, pid) => sum + msOf(pid), 0) + readStat(parent)!.exitedCpuSeconds * 1e3
+  );
+}
+
 /** Memory of a process and its descendants. A shared page is divided among the processes that map it. */
 export function treeMemoryMib(ancestor: number): number {
   const kibOf = (pid: number): number => {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { AuditEntry } from '@quorum-operator/common/formats/audit/entry.ts';
 import { PostgresStore } from '@quorum-operator/signer-sidecar/adapters/store/postgres.ts';
-import type { Queries } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
+import type { Queries, Store } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
 import { auditEntry, transactionPurpose } from '@quorum-operator/signer-sidecar/features/audit/entry.ts';
 import { AuditLog } from '@quorum-operator/signer-sidecar/features/audit/log.ts';
 import { CHAIN_ID, ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
@@ -63,7 +63,7 @@ async function storeTransactions(store: Queries, { address }: Account, count: nu
   await store.query("UPDATE transactions SET status = 'mined' WHERE status = 'signed'");
 }
 
-async function storeAudit(store: PostgresStore, account: Account, count: number): Promise<void> {
+export async function storeAudit(store: Store, account: Account, count: number): Promise<void> {
   const log = new AuditLog({ store, node: 'alpha-member', organization: 'alpha' });
   const verdict = { result: 'allowed' as const, rules: ['scope rpc://eth_*', 'session', 'policy payments'] };
   const origin = { who: { issuer: ISSUER, subject: 'alice' }, method: 'eth_sendTransaction', verdict };

@@ -19,7 +19,7 @@ const PEERS = 25;
 const address = (number: string) => `'0x' || md5((${number})::text) || '00000000'`;
 
 /** Seven validators with five seals per block, and two transactions per minute from 1,000 accounts. */
-const INSERT_DAY = `
+export const INSERT_DAY: string = `
   WITH b AS (
     SELECT $1::bigint + n AS block, to_timestamp($2::bigint + n * $3::int) AS time, n * $3::int % 60 = 0 AS busy
     FROM generate_series(0, ${DAY} / $3::int - 1) AS n),
@@ -35,7 +35,7 @@ const INSERT_DAY = `
   FROM b, generate_series(0, 1) AS i WHERE busy`;
 
 /** Each peer of four nodes is reported daily, and reconnects daily. */
-function peerEvents(start: number): Parameters<LedgerStore['events']>[0] {
+export function peerEvents(start: number): Parameters<LedgerStore['events']>[0] {
   return Array.from({ length: 4 * PEERS }, (_, link) =>
     ['peer_present', 'peer_lost', 'peer_connected'].map((event, minute) => ({
       id: `${start}/${link}/${event}`,

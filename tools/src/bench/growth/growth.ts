@@ -1,0 +1,136 @@
+/** Compares the cost of every request in an organization of usual size, and in one with ten times of everything. */
+import { writeFileSync } from 'node:fs';
+import { messageOf } from '@quorum-operator/common/base/error-message.ts';
+import { runLoadDatabase } from '@quorum-operator/signer-sidecar/programs/load-database.ts';
+import type { Bench } from '../bench.ts';
+import type { Figure } from '../figures.ts';
+import { missing, TestBed } from '../gateway/test-bed.ts';
+import { preciseCpuMs } from '../processes.ts';
+import { scaled } from '../scale.ts';
+import { median } from '../statistics.ts';
+import { CASES, UNTIMED, WHOLE_HISTORY } from './cases.ts';
+import { grow, PAYMENTS_PER_COPY } from './history.ts';
+import { type DatabaseKind, newDatabase, Organization } from './organization.ts';
+import { parseStep, type Step } from './step.ts';
+
+const FACTOR = 10;
+const COPIES: Record<DatabaseKind, number> = { postgres: scaled(200), embedded: scaled(70) };
+/** A case runs this often, or until its time is used up. The first run only counts if it is the only one. */
+const RUNS = 5;
+const CASE_MS = 4_000;
+const BACKUP = 'backup: dump and load';
+/** `BENCH_CASES=ledger` selects the cases with a step that matches this regular expression. */
+const SELECTED = new RegExp(process.env.BENCH_CASES ?? '');
+
+const GOALS = { same_answer_ratio: 2, larger_answer_ratio: 12, stall_ms: 250 };
+
+type Sample = Record<'cpuMs' | 'stallMs' | 'blocks' | 'length', number>;
+type Pair<Side> = readonly [usual: Side, large: Side];
+/** A request's values for the figures that it counts towards. */
+type Result = Partial<Record<keyof typeof GOALS, number>> & { readonly text: string };
+
+export const growthBenches: readonly Bench[] = (['postgres', 'embedded'] as const).map((kind) => ({
+  figures: Object.keys(GOALS).map((name) => `growth.${kind}.${name}`),
+  missing,
+  run: (log) => compare(kind, (line) => log(`growth, ${kind}: ${line}`)),
+}));
+
+async function compare(kind: DatabaseKind, log: (line: string) => void): Promise<Figure[]> {
+  await using testBed = new TestBed();
+  log(`storing ${[1, FACTOR].map((factor) => factor * COPIES[kind] * PAYMENTS_PER_COPY).join(' and ')} payments`);
+  const sides = [await Organization.start(testBed, kind), await Organization.start(testBed, kind)] as const;
+  await Promise.all([grow(sides[0], 1, COPIES[kind]), grow(sides[1], FACTOR, COPIES[kind])]);
+  const results: Result[] = [];
+  const record = (name: string, pair: Pair<Sample>): void => {
+    results.push(resultOf(name, pair));
+    log(results.at(-1)!.text);
+  };
+  const failures: string[] = [];
+  for (const steps of CASES.filter((each) => each.some(([line]) => SELECTED.test(line))))
+    await runCase(sides, steps, record).catch((error: unknown) => {
+      failures.push(messageOf(error));
+      log(`failed: ${messageOf(error)}`);
+    });
+  if (SELECTED.test(BACKUP)) {
+    const [usual, large] = [await backUp(testBed, sides[0]), await backUp(testBed, sides[1])];
+    for (const part of ['dump', 'load'] as const) record(`backup: ${part}`, [usual[part], large[part]]);
+  }
+  const figures = (Object.keys(GOALS) as (keyof typeof GOALS)[]).flatMap((name): Figure[] => {
+    const worst = results.filter((each) => name in each).sort((a, b) => b[name]! - a[name]!);
+    for (const [rank, each] of worst.entries())
+      if (rank < 3 || each[name]! > GOALS[name]) log(`worst ${name}: ${each.text}`);
+    const goal = { comparison: '<=', value: GOALS[name] } as const;
+    return worst.slice(0, 1).map((each) => ({ name: `growth.${kind}.${name}`, value: each[name]!, goal }));
+  });
+  if (failures.length > 0) throw new Error(`these cases failed:\n${failures.join('\n')}`);
+  return figures;
+}
+
+/** An answer that is less than five times as long counts as having the same size. */
+function resultOf(name: string, [usual, large]: Pair<Sample>): Result {
+  const ratio = large.cpuMs / usual.cpuMs;
+  const isLarger = large.length > 5 * usual.length || name.includes(WHOLE_HISTORY);
+  const both = (key: keyof Sample): string => `${Math.round(usual[key])}/${Math.round(large[key])}`;
+  const blocks = large.blocks > 0 ? `, ${both('blocks')} blocks` : '';
+  return {
+    [isLarger ? 'larger_answer_ratio' : 'same_answer_ratio']: ratio,
+    stall_ms: Math.max(usual.stallMs, large.stallMs),
+    text: `${ratio.toFixed(1)} times (${both('cpuMs')} ms${blocks}, ${both('length')} bytes, stall ${both('stallMs')} ms) ${name}`,
+  };
+}
+
+/** The organizations take turns, so that other load on the host falls on both alike. */
+async function runCase(
+  sides: Pair<Organization>,
+  steps: readonly Step[],
+  record: (name: string, pair: Pair<Sample>) => void,
+): Promise<void> {
+  const samples = steps.map((): Pair<Sample[]> => [[], []]);
+  const deadline = performance.now() + CASE_MS * steps.length;
+  for (let run = 0; run < RUNS && performance.now() < deadline; run += 1)
+    for (const [side, organization] of sides.entries()) {
+      organization.draw();
+      for (const [at, step] of steps.entries())
+        samples[at]![side]!.push(await measure(organization, () => organization.send(step)));
+    }
+  for (const [at, step] of steps.entries()) {
+    const { user, method, path, note } = parseStep(step);
+    const [usual, large] = samples[at]!;
+    if (note !== UNTIMED)
+      record(`${user} ${method} ${path}${note ? ` (${note})` : ''}`, [typical(usual), typical(large)]);
+  }
+}
+
+/** Background work and other processes only ever add to the cost. */
+function typical(all: readonly Sample[]): Sample {
+  const valuesOf = (key: keyof Sample): number[] => all.slice(all.length > 1 ? 1 : 0).map((sample) => sample[key]);
+  const [cpuMs, blocks] = [Math.min(...valuesOf('cpuMs')), Math.min(...valuesOf('blocks'))];
+  return { cpuMs, blocks, stallMs: median(valuesOf('stallMs')), length: median(valuesOf('length')) };
+}
+
+async function measure(organization: Organization, request: () => Promise<number>): Promise<Sample> {
+  const { store, postgres } = organization;
+  if (postgres) await store.query('SELECT pg_stat_statements_reset()');
+  const [databaseMs, before] = [postgres ? preciseCpuMs(postgres.pid!) : 0, await organization.read()];
+  const length = await request();
+  const { cpuMs, stallMs } = await organization.read();
+  const sample = { cpuMs: cpuMs - before.cpuMs, stallMs, length, blocks: 0 };
+  if (!postgres) return sample;
+  sample.cpuMs += preciseCpuMs(postgres.pid!) - databaseMs;
+  const sql = 'SELECT sum(shared_blks_hit + shared_blks_read)::float8 AS blocks FROM pg_stat_statements(false)';
+  return { ...sample, ...(await store.query<{ blocks: number }>(sql))[0] };
+}
+
+/** Dumps the database at its gateway, and loads the dump into a new one in this process. */
+async function backUp(testBed: TestBed, organization: Organization): Promise<Record<'dump' | 'load', Sample>> {
+  const { pki } = organization.gateway;
+  const dump = await measure(organization, () => organization.dump(pki.file('dump')));
+  const { config: database, postgres } = await newDatabase(testBed, organization.store.kind, pki.file('loaded'));
+  writeFileSync(pki.file('load.json'), JSON.stringify({ dump: pki.file('dump'), database }));
+  const databaseMs = (): number => (postgres ? preciseCpuMs(postgres.pid!) : 0);
+  const [before, own] = [databaseMs(), process.cpuUsage()];
+  await runLoadDatabase(pki.file('load.json'));
+  const { user, system } = process.cpuUsage(own);
+  const cpuMs = (user + system) / 1_000 + databaseMs() - before;
+  return { dump, load: { cpuMs, stallMs: 0, blocks: 0, length: dump.length } };
+}
