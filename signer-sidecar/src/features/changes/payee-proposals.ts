@@ -16,7 +16,7 @@ import { countRecentEdits, editsOf, putEdits, putOwnPayees, readOwnPayees } from
 import { storeVersion } from '../policies/history.ts';
 import { isFor, openChange, type Proposal, vote, withdrawChanges } from './changes.ts';
 import { applyIfDecided } from './guard.ts';
-import { readMembers } from './member-rows.ts';
+import { type Member, readMembers } from './member-rows.ts';
 import { announceConfiguration, describeEdit } from './records.ts';
 import { type Change, readConfirmed, waitingChanges } from './rows.ts';
 import { type ChangeContext, type QuorumState, type QuorumTransaction, storeQuorum } from './state.ts';
@@ -108,12 +108,12 @@ async function rivalLines(
 async function remainingEdits(
   transaction: QuorumTransaction,
   lists: PayeeLists,
+  members: readonly Member[],
   { id, requester, required }: Change,
 ): Promise<PayeeEdit[] | string> {
-  const { queries, organization } = transaction;
+  const { queries } = transaction;
   if (required !== requiredOf(transaction)) return 'The quorum has changed.';
-  if (!(await readMembers(queries, organization)).some((member) => isSameUser(member, requester)))
-    return 'The proposer was disabled or deleted.';
+  if (!members.some((member) => isSameUser(member, requester))) return 'The proposer was disabled or deleted.';
   const current = new Map(lists.own.map(({ name, address }) => [name, address]));
   const open = (await editsOf(queries, id)).filter(({ name, address }) => !isSameAddress(current.get(name), address));
   const problem = await obstacleTo(lists, open);
@@ -127,7 +127,7 @@ export async function confirmProposal(transaction: QuorumTransaction, change: Ch
   const lists = await editableLists(transaction);
   if (status.kind === 'off' && isSameUser(change.requester, origin.who))
     throw changeRefused('you cannot confirm your own proposal', 'Ask another administrator to confirm it.');
-  const edits = await remainingEdits(transaction, lists, change);
+  const edits = await remainingEdits(transaction, lists, await readMembers(transaction.queries, organization), change);
   if (typeof edits === 'string') throw changeClosed('outdated');
   const { configuration, own: before } = lists;
   const apply = async (queries: CheckedQueries): Promise<void> => {
@@ -145,10 +145,10 @@ export async function confirmProposal(transaction: QuorumTransaction, change: Ch
 export async function withdrawOutdatedProposals(transaction: QuorumTransaction): Promise<void> {
   const { queries, organization, signer, status } = transaction;
   if (!transaction.hasProposals || status.kind === 'unaccepted') return;
-  const lists = await readLists(transaction);
+  const [lists, members] = [await readLists(transaction), await readMembers(queries, organization)];
   for (const change of await waitingChanges(queries, organization)) {
     if (change.kind !== 'payees' || change.signer !== signer) continue;
-    const edits = await remainingEdits(transaction, lists, change);
+    const edits = await remainingEdits(transaction, lists, members, change);
     if (typeof edits === 'string') await withdrawChanges(transaction, [change], edits);
   }
 }

@@ -1,4 +1,5 @@
 /** Records the configuration that this gateway loads, proposes it to the administrator quorum, and reports what waits. */
+import { isDeepStrictEqual } from 'node:util';
 import type { QuorumObservation } from '@quorum-operator/common/contracts/changes.ts';
 import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
@@ -37,7 +38,7 @@ export class ChangeWatch {
   readonly #unrecorded = new Set<Report>();
   /** The database's state after the last recording and the last reconciliation. Neither is repeated while it stays the same. */
   #recorded: unknown;
-  #reconciled: unknown;
+  #reconciled: { readonly rules: unknown; readonly waiting: readonly string[] } | undefined;
   #running: Promise<void> = Promise.resolve();
   #next: Promise<void> | undefined;
   #latest: QuorumObservation | undefined;
@@ -121,9 +122,10 @@ export class ChangeWatch {
     if (waiting.some(({ kind }) => kind === 'recovery')) await advanceRecoveryTimers(store, organization);
     const members = await readMembers(store, organization, 'administrator');
     const users = state.status.kind === 'on' && !state.hasProposals ? [] : await readAllUsers(store, organization);
-    const inputs = [state, members, users, waiting.map(({ id }) => id)];
-    if (isSame(inputs, this.#reconciled)) return waiting;
-    await this.#inTransaction(reconcile);
+    const inputs = { rules: [state, members, users], waiting: waiting.map(({ id }) => id) };
+    const hasSameRules = isDeepStrictEqual(inputs.rules, this.#reconciled?.rules);
+    if (hasSameRules && isDeepStrictEqual(inputs.waiting, this.#reconciled?.waiting)) return waiting;
+    await this.#inTransaction((transaction) => reconcile(transaction, hasSameRules));
     this.#reconciled = inputs;
     return waitingChanges(store, organization);
   }
@@ -145,8 +147,11 @@ async function recordReport(transaction: QuorumTransaction, report: Report): Pro
     await announceConfiguration(transaction, before.configuration, after.configuration);
 }
 
-/** Keeps the quorum's record current, and exactly one change open for what the resources propose. */
-async function reconcile(transaction: QuorumTransaction): Promise<void> {
+/**
+ * Keeps the quorum's record current, and exactly one change open for what the resources propose.
+ * @param hasSameRules whether only the list of waiting changes differs from the last time. A proposal is checked when it is opened.
+ */
+async function reconcile(transaction: QuorumTransaction, hasSameRules: boolean): Promise<void> {
   const { status } = transaction;
   if (status.kind === 'on') {
     const { confirmed, declared } = await readVersions(transaction);
@@ -155,7 +160,7 @@ async function reconcile(transaction: QuorumTransaction): Promise<void> {
       await storeQuorum(transaction, rotated);
     await announceConfiguration(transaction, confirmed, rotated);
   }
-  await withdrawOutdatedProposals(transaction);
+  if (!hasSameRules) await withdrawOutdatedProposals(transaction);
   const decision = await declaredDecision(transaction);
   const kind = status.kind === 'on' ? 'configuration' : 'database';
   await withdrawWhere(

@@ -1,6 +1,6 @@
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
-import { appearancesOf } from '@quorum-operator/common/policies/payees.ts';
 import { ZeroAddress } from 'ethers';
+import { knownAppearances } from './merge.ts';
 import { endsOf, resemblance } from './similar-addresses.ts';
 
 const CHECK = 'Check the address with the payee, through a contact that you already have.';
@@ -34,8 +34,13 @@ export function payeeWarnings(
   const changed = after.filter((payee) => addresses.get(payee.name) !== lower(payee));
   if (changed.length === 0) return new Map();
   const earlier = [...before, ...known.history];
+  const wanted = new Set(changed.flatMap(({ name }) => knownAppearances(name)));
   const byAppearance = Map.groupBy(
-    earlier.flatMap((payee) => appearancesOf(payee.name).map((key) => ({ key, payee }))),
+    earlier.flatMap((payee) =>
+      knownAppearances(payee.name)
+        .filter((key) => wanted.has(key))
+        .map((key) => ({ key, payee })),
+    ),
     ({ key }) => key,
   );
   const byAddress = Map.groupBy(earlier, lower);
@@ -43,7 +48,7 @@ export function payeeWarnings(
   const warningOf = (payee: Payee): PayeeWarning | undefined => {
     const address = lower(payee);
     const alike = new Set(
-      appearancesOf(payee.name).flatMap((key) => byAppearance.get(key)?.map((each) => each.payee) ?? []),
+      knownAppearances(payee.name).flatMap((key) => byAppearance.get(key)?.map((each) => each.payee) ?? []),
     );
     const namesake = addresses.has(payee.name) ? undefined : [...alike].find((other) => lower(other) !== address);
     const holder = byAddress

@@ -41,7 +41,7 @@ export function withEdits(own: readonly Payee[], edits: readonly PayeeEdit[]): P
 }
 
 export async function planEdits({ spec, own }: PayeeLists, requested: readonly RequestedPayee[]): Promise<PayeePlan> {
-  const [inSpec, inOwn] = [await paced(() => finderOf(spec)), await paced(() => finderOf(own))];
+  const [inSpec, inOwn] = [await paced(() => indexOf(spec)), await paced(() => indexOf(own))];
   const errors: FileProblem[] = [];
   const seen = new Map<string, RequestedPayee>();
   const lines = new Map<PayeeEdit, number | undefined>();
@@ -50,7 +50,7 @@ export async function planEdits({ spec, own }: PayeeLists, requested: readonly R
     const { line, address } = entry;
     // Pasted text and wrapped cells have no-break spaces and line breaks.
     const typed = entry.name.replace(/\s+/g, ' ').trim();
-    const [current, declared] = [inOwn(typed), inSpec(typed)];
+    const [current, declared] = [inOwn.find(typed), inSpec.find(typed)];
     const name = current?.name ?? typed;
     const earlier = seen.get(payeeKey(name));
     const problem =
@@ -64,14 +64,17 @@ export async function planEdits({ spec, own }: PayeeLists, requested: readonly R
   });
   const edits = [...lines.keys()].sort((one, other) => (one.name < other.name ? -1 : 1));
   const after = withEdits(own, edits);
-  const [specRivals, ownRivals] = [await paced(() => rivalsIn(spec)), await paced(() => rivalsIn(after))];
+  const edited = new Set(edits.map(({ name }) => name));
+  const addedRivals = await paced(() => rivalsIn(addedBy(edits)));
   await mapPaced(lines, ([{ name, address }, line]) => {
     if (address === undefined) return;
-    const [declared] = specRivals({ name, address });
-    const [rival] = declared ? [declared] : ownRivals({ name, address });
+    const [declared] = inSpec.rivals({ name, address });
+    const known = declared ?? [...inOwn.rivals({ name, address })].find((other) => !edited.has(other.name));
+    const [rival] = known ? [known] : addedRivals({ name, address });
     if (rival) errors.push({ line, ...conflict({ name, address }, rival, rival === declared) });
   });
-  if (after.length > own.length && Math.max(after.length, mergePayees(spec, after).payees.length) > MAX_PAYEES)
+  const mayBeFull = after.length > own.length && after.length + spec.length > MAX_PAYEES;
+  if (mayBeFull && Math.max(after.length, mergePayees(spec, after).payees.length) > MAX_PAYEES)
     errors.push({
       reason: 'too_many_payees',
       message: `a signer can have ${MAX_PAYEES.toLocaleString('en')} payees`,
@@ -88,11 +91,22 @@ export async function obstacleTo(lists: PayeeLists, planned: readonly PayeeEdit[
   return errors[0]?.message ?? (other && `${JSON.stringify(other.name)} is no longer as it was shown`);
 }
 
-/** Finds a payee by a name as a payer would type it. */
-function finderOf(list: readonly Payee[]): (name: string) => Payee | undefined {
-  const book = payeeBook(list);
-  const byAddress = new Map(list.map((payee) => [payee.address.toLowerCase(), payee]));
-  return (name) => byAddress.get(payeeAddress(book, name) ?? '');
+interface PayeeIndex {
+  /** Finds a payee by a name as a payer would type it. */
+  find(name: string): Payee | undefined;
+  readonly rivals: ReturnType<typeof rivalsIn>;
+}
+
+/** Every waiting proposal is planned against the same lists. */
+const indexes = new WeakMap<readonly Payee[], PayeeIndex>();
+
+function indexOf(list: readonly Payee[]): PayeeIndex {
+  if (!indexes.has(list)) {
+    const book = payeeBook(list);
+    const byAddress = new Map(list.map((payee) => [payee.address.toLowerCase(), payee]));
+    indexes.set(list, { find: (name) => byAddress.get(payeeAddress(book, name) ?? ''), rivals: rivalsIn(list) });
+  }
+  return indexes.get(list)!;
 }
 
 function entryProblem({ name, address }: Payee): FileProblem | undefined {

@@ -25,14 +25,15 @@ export interface OwnPayees {
   readonly conflicting: PayeeBook;
 }
 
-/** Every waiting proposal is compared with both lists whenever one of them changes. */
+/** Each proposal is compared with all names, also the former ones. */
 const appearances = new BoundedMap<string, readonly string[]>(10_000);
 
-function keysOf({ name, address }: Payee): string[] {
-  const known = appearances.get(name) ?? appearancesOf(name);
-  appearances.set(name, known);
-  return [...known, `@${address.toLowerCase()}`];
+export function knownAppearances(name: string): readonly string[] {
+  if (!appearances.has(name)) appearances.set(name, appearancesOf(name));
+  return appearances.get(name)!;
 }
+
+const keysOf = ({ name, address }: Payee): string[] => [...knownAppearances(name), `@${address.toLowerCase()}`];
 
 export const isSameAddress = (one: string | undefined, other: string | undefined): boolean =>
   one?.toLowerCase() === other?.toLowerCase();
@@ -58,6 +59,7 @@ export function rivalsIn(list: readonly Payee[]): (payee: Payee) => Generator<Pa
 
 /** Neither side of a conflict is used, so that neither can take over the other's name or address. */
 export function mergePayees(spec: readonly Payee[], own: readonly Payee[]): MergedPayees {
+  if (spec.length === 0) return { payees: own, conflicts: [], shared: [] };
   const rivalsOf = rivalsIn(spec);
   const conflicts = own.flatMap((organization) =>
     [...rivalsOf(organization)].map((rival) => ({ organization, spec: rival })),

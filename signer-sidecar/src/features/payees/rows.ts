@@ -6,10 +6,15 @@ import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts'
 import type { Queries } from '../../adapters/store/store.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 
-export async function readOwnPayees(queries: Queries, organization: string): Promise<Payee[]> {
+/** The list that was read last. It stays the same object until it changes, so that its index in edits.ts is built once. */
+let latest: { document: string; payees: readonly Payee[] } = { document: '[]', payees: [] };
+
+export async function readOwnPayees(queries: Queries, organization: string): Promise<readonly Payee[]> {
   const sql = 'SELECT document FROM own_payees WHERE organization = $1';
   const [row] = await queries.query<{ document: string }>(sql, [organization]);
-  return JSON.parse(row?.document ?? '[]');
+  const document = row?.document ?? '[]';
+  if (document !== latest.document) latest = { document, payees: JSON.parse(document) };
+  return latest.payees;
 }
 
 export async function putOwnPayees(
