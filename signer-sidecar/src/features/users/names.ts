@@ -1,7 +1,7 @@
 /** Users' names. Only administrators set them, because users can edit their own profiles at an identity provider. */
 import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
-import { isSameUser } from '../../base/identity.ts';
+import { identityKey } from '../../base/identity.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import type { RestRoute } from '../../base/rest-route.ts';
 import { conflict } from './refusals.ts';
@@ -87,7 +87,8 @@ export async function withNames<Value>({ store, organization }: NameContext, val
   const sql = 'SELECT issuer, subject, name FROM user_names WHERE organization = $1 AND subject = ANY ($2::text[])';
   const rows = await store.query<AuditActor>(sql, [organization, [...subjects]]).catch(() => []);
   if (rows.length === 0) return value;
-  return mapUsers(value, (user) => ({ ...user, ...rows.find((row) => isSameUser(row, user)) })) as Value;
+  const named = new Map(rows.map((row) => [identityKey(row), row]));
+  return mapUsers(value, (user) => ({ ...user, ...named.get(identityKey(user)) })) as Value;
 }
 
 export function namingUsers(context: NameContext, route: RestRoute): RestRoute {
