@@ -2,6 +2,7 @@
 import type { PGlite } from '@electric-sql/pglite';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import type { Logger } from 'pino';
+import { paced } from '../../base/paced.ts';
 import { throwIfFenced } from './fence.ts';
 import { migrate } from './migrate.ts';
 import { openPglite } from './pglite.ts';
@@ -63,7 +64,7 @@ export class EmbeddedStore implements Driver {
   }
 
   async query<Row extends object>(sql: string, parameters: unknown[] = []): Promise<Row[]> {
-    return (await this.#use().query<Row>(sql, parameters).catch(fail)).rows;
+    return run(() => this.#use().query<Row>(sql, parameters));
   }
 
   async transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T> {
@@ -100,6 +101,11 @@ export class EmbeddedStore implements Driver {
   }
 }
 
+/** PGlite's queries never yield to the event loop, so a request with many would block the probes and all other requests. */
+async function run<Row>(query: () => Promise<{ rows: Row[] }>): Promise<Row[]> {
+  return (await paced(query).catch(fail)).rows;
+}
+
 function fail(error: unknown): never {
   throwIfFenced(error);
   throw error;
@@ -108,7 +114,7 @@ function fail(error: unknown): never {
 function inTransaction<T>(database: PGlite, work: (queries: Queries, exec: Exec) => Promise<T>): Promise<T> {
   return database.transaction((tx) => {
     const query: Queries['query'] = async <Row>(sql: string, parameters: unknown[] = []) =>
-      (await tx.query<Row>(sql, parameters).catch(fail)).rows;
+      run(() => tx.query<Row>(sql, parameters));
     return work({ query }, (sql) => tx.exec(sql));
   });
 }

@@ -7,7 +7,6 @@ import type { SignerDatabase } from '../database/signer-database.ts';
 import { BEGIN_DUMP, dumpDatabase } from './dump.ts';
 import { loadDatabase, NotEmptyError } from './load.ts';
 
-/** Asynchronous, so that probes and reads are served during a dump. PGlite's queries never yield to the event loop. */
 const compress = promisify(gzip);
 
 const MAX_PACKED_BYTES = 32 * 2 ** 20;

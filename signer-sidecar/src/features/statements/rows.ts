@@ -1,5 +1,4 @@
 /** SQL for scans. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import { SERVER } from '../../adapters/store/writable.ts';
 import { readLineage } from '../accounts/lineages.ts';
@@ -92,8 +91,6 @@ export async function storeProgress(
         each.alertedAt = isUnauthorized(each) ? (each.alertedAt ?? (isNews(each) ? now : each.time)) : undefined;
       await putPostings(queries, part);
       await insertEvents(queries, await eventsOf(queries, part.filter(isNews)));
-      // The embedded database never yields to probes.
-      await nextTurn();
     }
   });
 }

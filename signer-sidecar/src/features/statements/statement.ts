@@ -85,8 +85,6 @@ export async function writeStatement(
       else text += format.entry(withPayeeNames(context, entry, recordOf(posting)?.signed ?? { at: entry.time }));
     }
     await write(text);
-    // The embedded database never yields to other requests.
-    await sleep(0);
     after = postings[PAGE - 1];
   }
 
