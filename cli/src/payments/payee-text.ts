@@ -1,3 +1,4 @@
+import { inQuotes } from '@quorum-operator/common/base/printable.ts';
 import type { PayeeEdit, PayeeList, PayeeProposal, PayeeReview } from '@quorum-operator/common/contracts/payees.ts';
 import { WAITING_ADVICE, waitingText } from '@quorum-operator/common/formats/former-payee.ts';
 import { type EditKind, kindOf } from '@quorum-operator/common/formats/payee-edits.ts';
@@ -53,9 +54,7 @@ export function renderProposal(proposal: PayeeProposal): string {
     ...edits.map(editLine),
     ...(count > edits.length ? [`  and ${count - edits.length} more`] : []),
     `Proposed at ${requestedAt}${user ? ` by ${personText(user)}` : ''}.`,
-    ...(closing && closedBy
-      ? [`${closing} by ${personText(closedBy)}${reason ? `: ${JSON.stringify(reason)}` : '.'}`]
-      : []),
+    ...(closing && closedBy ? [`${closing} by ${personText(closedBy)}${reason ? `: ${inQuotes(reason)}` : '.'}`] : []),
   ]);
 }
 

@@ -1,6 +1,5 @@
 /** Makes the browser's Back button agree with what the page is doing. */
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { Fields } from './form.tsx';
 import { useWindowEvent } from './hooks.ts';
 
 const STEP = 'step';
@@ -58,6 +57,8 @@ export function pushView(path: string): void {
   replaceView(path);
 }
 
+type Query = Readonly<Record<string, string | undefined>>;
+
 let current = { hash: location.hash, visit: 0 };
 
 /** Reads `#/path/id?query`. `visit` changes when the user navigates, but not when a view changes its own query. */
@@ -70,20 +71,20 @@ export function currentView(): { path?: string; id?: string; visit: number } {
 /** A review or a dialog does not outlive Back or a reload, so neither do its filters and pages. */
 const isTransient = (): boolean => holds > 0 || history.state === STEP;
 
-const readQuery = (): Fields =>
+const readQuery = (): Query =>
   isTransient() ? {} : Object.fromEntries(new URLSearchParams(location.hash.split('?')[1]));
 
-function writeQuery(fields: Fields): void {
+function writeQuery(values: Query): void {
   if (isTransient()) return;
-  const query = String(new URLSearchParams(Object.entries(fields).filter(([, value]) => value) as string[][]));
+  const query = String(new URLSearchParams(Object.entries(values).filter(([, value]) => value) as string[][]));
   history.replaceState(history.state, '', `${location.hash.split('?')[0] || '#/'}${query && `?${query}`}`);
   current = { ...current, hash: location.hash };
 }
 
 /** A view's filters, which are kept in the URL for Back and a reload. Setting them returns its lists to their first page. */
-export function useFilters(): [Fields, (filters: Fields) => void] {
+export function useFilters(): [Query, (filters: Query) => void] {
   const [filters, setFilters] = useState(readQuery);
-  const set = (next: Fields): void => {
+  const set = (next: Query): void => {
     writeQuery(next);
     setFilters(next);
   };

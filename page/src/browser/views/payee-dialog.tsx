@@ -149,8 +149,8 @@ function Result({ result, onClose }: { result: Review; onClose(): void }): VNode
     <>
       {proposal ? (
         <Notice tone="note" title="Not in effect yet">
-          {proposal.nextStep} Until then, a new payee cannot be paid by name, and an existing payee keeps its address.
-          The outcome will be under Payees.
+          {sentences(proposal.nextStep)} Until then, a new payee cannot be paid by name, and an existing payee keeps its
+          address. The outcome will be under Payees.
         </Notice>
       ) : (
         <Notice tone="good" title="The payees already have these edits" />

@@ -4,8 +4,8 @@ import type { ComponentChildren, VNode } from 'preact';
 import { problemOf } from '../api/errors.ts';
 import type { Schemas } from '../api/types.ts';
 import { Facts, Notice } from '../ui/layout.tsx';
-import { Account, Address, amountOf, counted, Figure, Text, timeText } from '../ui/text.tsx';
-import { plainAmounts, sentences } from '../ui/wording.ts';
+import { Account, Address, amountOf, counted, Figure, Text } from '../ui/text.tsx';
+import { plainAmounts, sentences, timeText } from '../ui/wording.ts';
 
 type Payment = Partial<Omit<Schemas['Approval'], 'state' | 'approvers' | 'file'>> & { account: string };
 type More = Record<string, ComponentChildren>;

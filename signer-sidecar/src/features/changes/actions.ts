@@ -1,4 +1,5 @@
 /** The quorum's rules for the requests that give or take power. One administrator alone may stop something. */
+import { inQuotes } from '@quorum-operator/common/base/printable.ts';
 import { formatAmount, withToken } from '@quorum-operator/common/ethereum/amounts.ts';
 import { tallyText } from '@quorum-operator/common/formats/tally.ts';
 import { contentKey, type Line } from '../../base/change-lines.ts';
@@ -57,7 +58,7 @@ const unfreeze: Rule<{ reason?: string }> = async (transaction, { params, body }
       }
       const { held } = await withUnmined(queries, account.address, freeze);
       return sentence(`Unfreeze account ${keys.join(', ')}.`, contentKey('unfreeze', freeze.since), warnings, [
-        body.reason !== undefined && `The requester's reason: ${JSON.stringify(body.reason)}.`,
+        body.reason !== undefined && `The requester's reason: ${inQuotes(body.reason)}.`,
         held.count > 0 && `This sends the held ${tallyText(held)}, unless they are cancelled first.`,
         `It was frozen by ${await namedText(transaction, freeze.by)} ${timeText(freeze.since)}.${reasonText(freeze.reason)}`,
       ]);
