@@ -70,8 +70,9 @@ export async function failedBelow(
 ): Promise<{ id: string; nonce: string | number; hash: string }[]> {
   return queries.query(
     `SELECT id, nonce, hash FROM (
-     SELECT DISTINCT ON (nonce, hash) id, nonce, hash, followed FROM transactions AS f
-     WHERE address = $1 AND status = 'failed' AND ended_at > now() - interval '1 hour' AND nonce < $2 AND NOT EXISTS (
+     SELECT DISTINCT ON (nonce, hash) id, nonce, hash, followed FROM (SELECT * FROM transactions
+       WHERE address = $1 AND status = 'failed' AND ended_at > now() - interval '1 hour' ORDER BY ended_at OFFSET 0) AS f
+     WHERE nonce < $2 AND NOT EXISTS (
        SELECT 1 FROM transactions AS t WHERE t.address = f.address AND t.nonce = f.nonce AND t.status IN ('signed', 'sent', 'mined') OFFSET 0)
      ORDER BY nonce DESC, hash, ended_at DESC) AS failed ORDER BY followed DESC, nonce DESC LIMIT 64`,
     [address, latest],
