@@ -28,7 +28,10 @@ function pathOf({ rest: [id] }: Run): string {
   throw new Error('expected the ID of a change. List them with kubectl quorum signer changes');
 }
 
-const stateLine = ({ id, state, nextStep = '' }: ChangeView): string => `Change ${id} is ${state}. ${nextStep}`.trim();
+const stateLine = ({ id, state, demoted, nextStep }: ChangeView): string =>
+  [`Change ${id} is ${state}.`, demoted && 'The user is no longer an administrator.', nextStep]
+    .filter(Boolean)
+    .join(' ');
 
 const requesterText = ({ user }: ChangeView): string => (user ? personText(user) : "an edit of the signer's resources");
 
@@ -78,6 +81,9 @@ async function changes(run: Run): Promise<void> {
   run.print(
     list,
     `The administrator quorum is ${list.required || 'off'}. Administrators: ${list.administrators.map(personText).join(', ') || 'none'}.`,
+    ...(list.withoutAdminScope ?? []).map(
+      (each) => `Warning: administrator ${personText(each)} last signed in without signer:admin, and cannot confirm.`,
+    ),
     ...(lines.length > 0 ? lines : ['No change waits.']),
     ...(list.rejected ?? []).flatMap((change) => ['', stateLine(change), change.summary]),
   );

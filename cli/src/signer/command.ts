@@ -23,6 +23,12 @@ interface User {
   enrolled: boolean;
 }
 
+interface Profile extends User {
+  enrolledAs?: string;
+  invitedAs?: string;
+  hasAdminScope: boolean;
+}
+
 interface Session {
   id: string;
   issuer: string;
@@ -143,6 +149,13 @@ async function invite(run: Run): Promise<void> {
     role: values.role,
     ...seconds(values),
   };
+  const isInvitee = (user: User): boolean => user.issuer === body.issuer && user.subject === subject;
+  const known = (await listUsers(gateway).catch(() => undefined))?.users.find(isInvitee);
+  // A lost password must not cost an administrator their role.
+  if (known?.role === 'administrator' && values.role === undefined)
+    throw new Error(
+      `${personText(known)} is an administrator. To replace a lost password, add --role administrator. To demote them at once, add --role user`,
+    );
   const invitation = await withProof(values, (proof) =>
     gateway.call<{ code: string; expiresAt: string; user: User }>('POST', '/v1/users', body, proof),
   );
@@ -176,12 +189,20 @@ async function invitationWarning(gateway: GatewayClient, { subject, name, enroll
   );
 }
 
+const scopeWarning = (me: Profile | undefined): string[] =>
+  me?.enrolledAs === 'administrator' && !me.hasAdminScope
+    ? [
+        'Warning: you are an administrator, but this token lacks signer:admin. You cannot confirm changes until your identity provider grants it.',
+      ]
+    : [];
+
 async function whoami({ gateway, print }: Run): Promise<void> {
-  const me = await gateway.call<User>('GET', '/v1/me').catch(explainMissingRoute('your profile'));
-  const next = me.enrolled
-    ? `${personText(me)} is enrolled.`
+  const me = await gateway.call<Profile>('GET', '/v1/me').catch(explainMissingRoute('your profile'));
+  const invitation = me.invitedAs
+    ? `You are invited as ${me.invitedAs}. Redeem your code with kubectl quorum signer enrol.`
     : 'To get an invitation, send this ID to your administrator.';
-  print(me, `Your user ID at ${me.issuer} is ${me.subject}`, next);
+  const next = me.enrolled ? `${personText(me)} is enrolled.` : invitation;
+  print(me, `Your user ID at ${me.issuer} is ${me.subject}`, next, ...scopeWarning(me));
 }
 
 /** Reads the `iss` claim without verifying the token, which the gateway does. */
@@ -200,7 +221,12 @@ async function enrol({ values, gateway, print }: Run): Promise<void> {
   const code = (await readSecret(sourceOf(values, 'code-file', 'Invitation code'))).trim();
   const chosen = await newPasswordOf(values);
   const user = await gateway.call<User>('POST', '/v1/enrolments', { code, password: chosen });
-  print(user, `${personText(user)} is enrolled as ${user.role}. To open a session, run kubectl quorum signer session.`);
+  const me = user.role === 'user' ? undefined : await gateway.call<Profile>('GET', '/v1/me').catch(() => undefined);
+  print(
+    user,
+    `${personText(user)} is enrolled as ${user.role}. To open a session, run kubectl quorum signer session.`,
+    ...scopeWarning(me),
+  );
 }
 
 async function session(run: Run): Promise<void> {

@@ -19,7 +19,8 @@ export const signerOptions = {
   '--secret-file <FILE>': 'For session: file to write the session secret to, with mode 0600',
   '--issuer <URL>': "For invite: issuer of the user's JWTs. Default: the issuer of your JWT",
   '--name <NAME>': 'For invite and rename: the name that colleagues see beside the subject',
-  '--role <ROLE>': ['For invite: role of the user, either user or administrator', 'user'],
+  '--role <ROLE>':
+    'For invite: role of the user, either user or administrator. Required for an administrator, whom user demotes at once. Default: user',
   '--seconds <DURATION>': `For invite and session: lifetime of the invitation or session, ${IN_SECONDS}`,
   '--yes': 'For confirm: do not ask before confirming',
   '--reason <TEXT>': 'For reject: a note for the audit log',

@@ -77,6 +77,12 @@ export const change = z
     closedAt: z.iso.datetime().optional(),
     reason: z.string().optional(),
     nextStep: z.string().optional().meta({ description: 'Set while the change waits.' }),
+    removes: actor
+      .optional()
+      .meta({ description: 'The user whom a waiting change removes or demotes. They cannot reject it.' }),
+    demoted: z.literal(true).optional().meta({
+      description: 'Set once an invitation has made an administrator a user. `state` then concerns only its code.',
+    }),
     // The invitee is a field of its own, because responses give each user their current name.
     invitation: z
       .strictObject({
@@ -95,6 +101,13 @@ export type ChangeKind = ChangeView['kind'];
 export const changeList = z.strictObject({
   required: quorumSize,
   administrators: z.array(actor).meta({ description: 'The users who can confirm.' }),
+  withoutAdminScope: z.array(actor).optional().meta({
+    description:
+      'The other administrators. They last signed in without signer:admin, so the quorum cannot rely on them.',
+  }),
+  unchecked: z.array(actor).optional().meta({
+    description: 'Those of `administrators` whose token has not been seen since an upgrade or a failover.',
+  }),
   changes: z.array(change).meta({ description: 'The changes that wait, oldest first. Decided ones are newest first.' }),
   rejected: z.array(change).optional().meta({
     description: "With the waiting changes: the rejected edit or database that the signer's resources still have.",

@@ -122,7 +122,7 @@ describe.skipIf(postgresBinaries() === undefined)(
         await admins.add(user);
         const [from, own, unrelated] = [
           await admins.invite('friend', 'administrator', user),
-          await admins.invite(user),
+          await admins.invite(user, 'administrator'),
           await admins.invite('colleague'),
         ];
         await admins.changeUser('adele', action, user, { proof: 'none' });
@@ -515,11 +515,11 @@ describe.skipIf(postgresBinaries() === undefined)(
         expect(await reasonOf(admins.changeUser('adele', 'delete', 'clara', { proof: 'none' }))).toBe(
           'session_required',
         );
-        await admins.agree((await admins.invite('boris')).body.changeId);
-        const demotion = await admins.invite('boris');
+        const demotion = (await admins.invite('boris')).body.changeId;
         await admins.agree((await admins.changeUser('adele', 'delete', 'clara')).body.changeId);
         expect(await reasonOf(admins.changeUser('adele', 'delete', 'boris'))).toBe('too_few_administrators');
-        expect(await reasonOf(admins.enrol('boris', demotion))).toBe('too_few_administrators');
+        expect(await reasonOf(admins.confirm('boris', demotion))).toBe('too_few_administrators');
+        await reject('adele', demotion);
         await expect.poll(async () => (await observed())?.record?.administrators).toHaveLength(2);
       });
     });

@@ -58,7 +58,7 @@ async function ok(reply: Promise<Reply>): Promise<Reply['body']> {
 
 async function prepare(): Promise<void> {
   await admins.openSession('adele');
-  await admins.add('boris');
+  for (const user of ['boris', 'clara']) await admins.add(user);
   await ok(admins.call('adele', '/v1/pin', {}));
   made.rejected = (await ok(pay('one', '501'))).id;
   made.withdrawn = (await ok(pay('two', '502'))).id;
@@ -76,6 +76,7 @@ async function makeStops(): Promise<void> {
   await ok(admins.changeUser('adele', 'disable', 'carol'));
   await ok(admins.changeUser('adele', 'delete', 'dave'));
   await ok(admins.invite('erin'));
+  await ok(admins.invite('clara'));
   await ok(treasury.call('alice', '/v1/sessions/current', '', { method: 'DELETE' }));
   await ok(admins.call('adele', '/v1/accounts/freeze', {}));
   for (const name of ['second', 'third'] as const) await ok(account(name, 'unfreeze'));
@@ -192,6 +193,12 @@ describe.skipIf(postgresBinaries() === undefined)(
         outcome(treasury.call('bob', '/v1/sessions', { password }, { session: false }));
       expect([await logIn(PASSWORD), await logIn(NEW_PASSWORD)]).toEqual(['wrong_password', 201]);
       expect(await outcome(admins.enrol('erin', made.invitation))).toBe('invitation_invalid');
+    });
+
+    test('a demoted administrator stays a user, without her session', async () => {
+      expect((await admins.call('clara', '/v1/me')).body.enrolledAs).toBe('user');
+      expect(await outcome(admins.call('clara', '/v1/pin', {}))).toBe('session_invalid');
+      expect(await outcome(admins.call('clara', '/v1/pin', {}, { proof: PASSWORD }))).toBe('administrator_required');
     });
 
     test('closed requests, revoked approvals, the quorum and its veto hold', async () => {

@@ -10,6 +10,8 @@ export interface Identity {
   scopes: Scopes;
   /** Roles as signing policies name them: from the issuer's role claims, with its `rolePrefix`. */
   roles?: readonly string[];
+  /** The OAuth client that the token was issued to, if the token names it. */
+  client?: string;
   /** Set if the issuer omitted the user's groups from the token, although grants or policies depend on them. */
   groupsOmitted?: true;
   /** Aborted when the key that verified the token is no longer trusted, or its issuer's rules have changed. */

@@ -206,6 +206,8 @@ export type CredentialAction =
   | 'invite'
   | 'enrol'
   | 'rename'
+  /** An administrator has become a user. */
+  | 'demote'
   | 'disable'
   | 'enable'
   | 'delete'

@@ -168,9 +168,14 @@ function standInSalt({ organization, issuer, subject }: UserRef): Buffer {
 function unwrapped(derived: Buffer, user: UserRef, wrap: WrapRow | undefined): Buffer {
   const fingerprint = wrongKeyFingerprint(derived);
   try {
-    if (wrap !== undefined) return open(derived, context.wrap(user, wrap), wrap.sealed);
-  } catch {
-    // Fall through to the same error as for an unknown user.
+    // A demoted administrator keeps their password. The reverse would let a write to the database promote a user.
+    for (const role of new Set([user.role, 'administrator'] as const)) {
+      try {
+        if (wrap !== undefined) return open(derived, context.wrap({ ...user, role }, wrap), wrap.sealed);
+      } catch {
+        // Fall through to the same error as for an unknown user.
+      }
+    }
   } finally {
     wipe(derived);
   }

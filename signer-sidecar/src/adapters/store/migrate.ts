@@ -54,6 +54,7 @@ import { sql as payeeSpans, step as splitVersions } from './migrations/0053-paye
 import { sql as carriedTotals } from './migrations/0054-carried-totals.ts';
 import { sql as redeemedCodes } from './migrations/0055-redeemed-codes.ts';
 import { sql as listOrder } from './migrations/0056-list-order.ts';
+import { sql as adminScopes } from './migrations/0057-admin-scopes.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -123,6 +124,7 @@ const migrations: Migration[] = [
   { version: 54, name: 'carried-totals', sql: carriedTotals },
   { version: 55, name: 'redeemed-codes', sql: redeemedCodes },
   { version: 56, name: 'list-order', sql: listOrder },
+  { version: 57, name: 'admin-scopes', sql: adminScopes },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

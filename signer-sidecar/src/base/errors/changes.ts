@@ -78,11 +78,12 @@ export const accountNotConfirmed = (name: string): RpcError =>
     `Ask them to confirm it (${LIST}).`,
   );
 
-export const tooFewAdministrators = (required: number, count: number): RpcError =>
+/** @param uncounted a sentence for each administrator who cannot confirm */
+export const tooFewAdministrators = (required: number, count: number, uncounted: readonly string[] = []): RpcError =>
   conflict(
     'too_few_administrators',
-    `a quorum of ${required} cannot be reached with ${count} enrolled ${count === 1 ? 'administrator' : 'administrators'}`,
-    'First invite another administrator and let them enroll, or choose a smaller quorum.',
+    `a quorum of ${required} cannot be reached with ${count} ${count === 1 ? 'administrator' : 'administrators'}`,
+    ['First invite another administrator and let them enroll, or choose a smaller quorum.', ...uncounted].join(' '),
   );
 
 /** @param isFixed whether the token has refused to replace the PIN with a random one */

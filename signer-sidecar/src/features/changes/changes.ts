@@ -12,8 +12,10 @@ import {
   type Change,
   contentOf,
   expireChange,
+  hasDemoted,
   insertChange,
   markClosed,
+  removedBy,
   renewChange,
   vetoesOf,
   waitingChanges,
@@ -68,18 +70,15 @@ export function sentence(
 export const isFor = (change: Change, proposal: Proposal | undefined): proposal is Proposal =>
   change.kind === proposal?.kind && (change.terms === sortedJson(proposal.terms) || !!proposal.matches?.(change));
 
-/** Returns the ID of the user whom the change disables or deletes. */
-export const removedBy = ({ kind, terms }: Change): string | undefined =>
-  kind === 'disable' || kind === 'delete' ? (JSON.parse(terms) as ActionTerms).params!.id : undefined;
-
 /** An administrator who vetoes another database can still be removed. All other changes wait until it is accepted. */
 export const mayDecide = ({ status }: QuorumTransaction, change: Change): boolean =>
   status.kind !== 'unaccepted' || change.kind === 'database' || removedBy(change) !== undefined;
 
-export function isConfirmed({ voters }: QuorumTransaction, { state, votes, required }: Change): boolean {
-  return (
-    state === 'pending' && voters.filter((voter) => votes.some((vote) => isSameUser(vote, voter))).length >= required
-  );
+export function isConfirmed({ voters }: QuorumTransaction, change: Change): boolean {
+  const { state, votes, required } = change;
+  // An administrator may have confirmed their own demotion.
+  const counted = votes.filter((vote) => hasDemoted(change) || voters.some((voter) => isSameUser(vote, voter)));
+  return state === 'pending' && counted.length >= required;
 }
 
 /**

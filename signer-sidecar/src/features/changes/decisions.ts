@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { contentKey, type Line } from '../../base/change-lines.ts';
-import { changeRefused, databaseNotAccepted, pinNotRandom, tooFewAdministrators } from '../../base/errors.ts';
+import { changeRefused, databaseNotAccepted, pinNotRandom } from '../../base/errors.ts';
 import { identityKey, isSameUser } from '../../base/identity.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import { auditEntry, NO_DIGEST } from '../audit/entry.ts';
@@ -14,6 +14,7 @@ import { namedText, pinHoldersText, userText } from '../users/people.ts';
 import { credentialRows, setUser } from '../users/rows.ts';
 import { deleteSessions } from '../users/session-rows.ts';
 import { type Proposal, sentence, withdrawWhere } from './changes.ts';
+import { assertReachable, noSpareWarning } from './head-count.ts';
 import { deleteInvitations, type Member, readAllUsers, readMembers } from './member-rows.ts';
 import { announceConfiguration, describeEdit } from './records.ts';
 import { readConfirmed } from './rows.ts';
@@ -160,7 +161,7 @@ export async function sizeDecision(transaction: QuorumTransaction, request: Size
   if (status.kind === 'unaccepted') throw databaseNotAccepted();
   if (size === required)
     throw changeRefused(`the administrator quorum is already ${size || 'off'}`, 'Nothing needs to be done.');
-  if (voters.length < size) throw tooFewAdministrators(size, voters.length);
+  assertReachable(voters, size);
   const versions = await readVersions(transaction);
   if (status.kind === 'off') return turningOn(transaction, request, versions.declared);
   if (size === 0) return turningOff(transaction, versions);
@@ -186,7 +187,7 @@ export async function sizeDecision(transaction: QuorumTransaction, request: Size
 
 function noSpare({ voters }: QuorumTransaction, size: number): Line[] {
   const text = `All ${size} administrators are needed for the quorum. None of them can be removed, and if one loses their password, only a recovery helps.`;
-  return voters.length > size ? [] : [{ group: 'no_spare_administrator', text }];
+  return noSpareWarning(voters, size, text);
 }
 
 /** One person may have set up everything so far, so the administrators confirm the users and the whole configuration. */

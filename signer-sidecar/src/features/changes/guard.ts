@@ -62,11 +62,15 @@ export function quorumCheck(
     // Only the changes that this write outdates are recorded under the caller's name.
     await withdrawChanges(transaction, await outdatedChanges(transaction));
     const result = await write(queries as CheckedQueries);
-    const changed = await lockQuorum(context, origin, queries, record);
-    for (const change of await outdatedChanges(changed))
-      await closeChange(changed, change, 'withdrawn', ACTIONS[action].outdates);
+    await withdrawOutdated(transaction, ACTIONS[action].outdates);
     return result;
   };
+}
+
+/** Reads the quorum again after a write, and ends the changes that the write has made impossible. */
+export async function withdrawOutdated(transaction: QuorumTransaction, reason: string): Promise<void> {
+  const changed = await lockQuorum(transaction, transaction.origin, transaction.queries, transaction.record);
+  for (const change of await outdatedChanges(changed)) await closeChange(changed, change, 'withdrawn', reason);
 }
 
 async function useChange(transaction: QuorumTransaction, id: string, proposal: Proposal | undefined): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { CredentialError } from '../../adapters/sealing/types.ts';
 import { changeClosed, changeRefused, RpcError } from '../../base/errors.ts';
+import { isSameUser } from '../../base/identity.ts';
 import type { RestRequest, RestResponse, RestRoute } from '../../base/rest-route.ts';
 import type { Origin } from '../audit/entry.ts';
 import type { Organization } from '../users/organization.ts';
@@ -9,22 +10,13 @@ import { notAdministrator, sessionInvalid } from '../users/refusals.ts';
 import { requesterOf } from '../users/route-shared.ts';
 import { validGrants } from '../users/session-rows.ts';
 import { ACTIONS } from './actions.ts';
-import {
-  type ActionTerms,
-  isFor,
-  openChange,
-  removedBy,
-  requestChange,
-  veto,
-  vote,
-  voterOf,
-  withdrawWhere,
-} from './changes.ts';
+import { type ActionTerms, isFor, openChange, requestChange, veto, vote, voterOf, withdrawWhere } from './changes.ts';
 import { declaredDecision, recoveryDecision, type SizeRequest, sizeDecision } from './decisions.ts';
+import { demoteIfConfirmed } from './demotions.ts';
 import { applyIfDecided, isAction, QuorumNeeded, quorumCheck, withCheck } from './guard.ts';
 import { identityHash } from './member-rows.ts';
 import { confirmProposal } from './payee-proposals.ts';
-import { type Change, expireChange, isDeclared, needsRepeating } from './rows.ts';
+import { type Change, expireChange, isDeclared, needsRepeating, removedBy } from './rows.ts';
 import {
   type ChangeContext,
   inQuorumTransaction,
@@ -81,7 +73,7 @@ export class Quorum {
         const proposal =
           transaction.status.kind !== 'off' && (await ACTIONS[action].rule(transaction, request as never));
         if (!proposal) throw changeClosed('outdated');
-        return requestChange(transaction, proposal);
+        return demoteIfConfirmed(transaction, await requestChange(transaction, proposal));
       });
       // 3. The route runs again, and uses up the change in its own transaction.
       if (change.votes.length < change.required) throw unconfirmed(change);
@@ -189,6 +181,8 @@ export class Quorum {
       const valid = await validGrants(transaction.queries, ids, users.now());
       if (isSession ? valid.sessions.size === 0 : valid.users.get(proof.user.id) !== proof.wrap!.salt)
         throw sessionInvalid();
+      // A demotion leaves the password valid.
+      if (!transaction.administrators.some((each) => isSameUser(each, origin.who))) throw notAdministrator();
       return work(transaction);
     });
   }
@@ -214,7 +208,8 @@ async function confirm(
   if (change.kind === 'recovery')
     throw changeRefused('a recovery takes no confirmations', 'Reject it, or let its waiting time pass.');
   const size = sizeRequestOf(change);
-  if (size === undefined && !isDeclared(change) && change.kind !== 'payees') return vote(transaction, change);
+  if (size === undefined && !isDeclared(change) && change.kind !== 'payees')
+    return demoteIfConfirmed(transaction, await vote(transaction, change));
   if (change.signer !== transaction.signer)
     throw changeRefused(`the change belongs to HsmSigner ${change.signer}`, 'Confirm it at a gateway of that signer.');
   if (change.kind === 'payees') return confirmProposal(transaction, change);

@@ -14,6 +14,7 @@ import { type RestRequest, type RestResponse, type RestRoute, route } from '../.
 import { pageQuery, reasonBody, unknownCursor } from '../../base/rest-shared.ts';
 import { ADMIN_SCOPE, AUDIT_SCOPE } from '../../base/scopes.ts';
 import { awaitAccountLock } from '../freezes/rows.ts';
+import type { AdminScope } from '../users/admin-scopes.ts';
 import { notAdministrator, toRefusal, userDeleted, userDisabled } from '../users/refusals.ts';
 import { findUser, isDeletedUser } from '../users/rows.ts';
 import { readMembers } from './member-rows.ts';
@@ -96,8 +97,15 @@ async function readList(
   const { store, organization } = context;
   const state = await readState(store, context);
   const voters = votersOf(state, await readMembers(store, organization, 'administrator'));
-  const administrators = voters.map(({ issuer, subject }) => ({ issuer, subject }));
-  const list: ChangeList = { required: state.status.record.required, administrators, changes: [] };
+  const actors = (...scopes: AdminScope[]) =>
+    voters.filter(({ adminScope }) => scopes.includes(adminScope)).map(({ issuer, subject }) => ({ issuer, subject }));
+  const list: ChangeList = {
+    required: state.status.record.required,
+    administrators: actors('granted', 'unknown'),
+    withoutAdminScope: actors('missing'),
+    unchecked: actors('unknown'),
+    changes: [],
+  };
   if (query.state === 'waiting') {
     const rejected: ChangeView[] = [];
     for (const each of await waitingChanges(store, organization))

@@ -107,6 +107,13 @@ export const isDeclared = ({ kind }: Pick<Change, 'kind'>): boolean => kind === 
 /** An invitation's code and a PIN are never stored, so their request must be repeated once it is confirmed. */
 export const needsRepeating = ({ kind }: Change): boolean => kind === 'invite' || kind === 'pin';
 
+/** Returns the ID of the user whom the change disables, deletes or demotes. */
+export const removedBy = ({ kind, terms }: Change): string | undefined =>
+  ['disable', 'delete', 'invite'].includes(kind) ? JSON.parse(terms).params?.id : undefined;
+
+/** Whether an invitation has already made an administrator a user. See demotions.ts. */
+export const hasDemoted = ({ kind, terms }: Change): boolean => kind === 'invite' && JSON.parse(terms).demoted === true;
+
 /** A change in a loaded backup may have been applied or rejected since, so it counts as expired. */
 const IS_CURRENT = '(expires_at > now() AND database = (SELECT id FROM database_identity))';
 const IS_WAITING = `(${IS_CURRENT} AND (closed IS NULL OR (closed = 'rejected' AND kind IN ('configuration', 'database'))))`;

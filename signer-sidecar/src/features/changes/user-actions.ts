@@ -1,16 +1,18 @@
 /** The quorum's rules for requests that change a user. */
+import { sortedJson } from '@quorum-operator/common/base/canonical-json.ts';
 import { secretHash } from '../../adapters/sealing/sealing.ts';
 import type { UserRef, UserRole } from '../../adapters/sealing/types.ts';
 import { contentKey, type Line } from '../../base/change-lines.ts';
-import { changeRefused, databaseNotAccepted, tooFewAdministrators } from '../../base/errors.ts';
+import { changeRefused, databaseNotAccepted } from '../../base/errors.ts';
 import { identityKey, isSameUser } from '../../base/identity.ts';
 import { formerHolders, withName } from '../users/names.ts';
 import { namedText, timeText, userText } from '../users/people.ts';
 import { notAdministrator } from '../users/refusals.ts';
 import { findInvitation, findUser, type UserRecord, userById } from '../users/rows.ts';
 import { sessionExists } from '../users/session-rows.ts';
-import { type Rule, removedBy, sentence } from './changes.ts';
-import { waitingChanges } from './rows.ts';
+import { type Rule, sentence } from './changes.ts';
+import { assertReachable, noSpareWarning } from './head-count.ts';
+import { removedBy, waitingChanges } from './rows.ts';
 import type { QuorumTransaction } from './state.ts';
 
 type Person = Pick<UserRef, 'issuer' | 'subject'>;
@@ -26,11 +28,11 @@ const accessOf = (user: Person): string => contentKey('access', identityKey(user
 
 /** @throws RpcError if the quorum could not be reached without the user */
 function spareWarning({ voters, status: { record } }: QuorumTransaction, id: string): Line[] {
-  const { length } = voters.filter((each) => each.id !== id);
-  if (length === voters.length || length > record.required) return [];
-  if (length < record.required) throw tooFewAdministrators(record.required, length);
-  const text = `All ${length} remaining administrators are needed for the quorum. If one loses their password, only a recovery helps.`;
-  return [{ group: 'no_spare_administrator', text }];
+  const others = voters.filter((each) => each.id !== id);
+  if (others.length === voters.length) return [];
+  assertReachable(others, record.required);
+  const text = `All ${record.required} remaining administrators are needed for the quorum. If one loses their password, only a recovery helps.`;
+  return noSpareWarning(others, record.required, text);
 }
 
 /** @throws RpcError name_taken */
@@ -56,19 +58,30 @@ export const invite: Rule<Person & { name?: string; role: UserRole; seconds: num
   const { name: oldName } = await withName(queries, organization, body);
   const name = body.name ?? oldName;
   const warnings = [...spare, ...(await nameWarnings(transaction, body, name))];
+  const requester = [origin.who.issuer, origin.who.subject];
+  const terms = { body, state: [...requester, known?.changedAt] };
+  const demotes = known?.user.role === 'administrator' && body.role === 'user';
   return {
     kind: 'invite',
-    terms: { body, state: [origin.who.issuer, origin.who.subject, known?.changedAt] },
+    // As for a removal, the administrator cannot end the vote by changing their state. See demotions.ts for `demoted`.
+    terms: demotes ? { params: { id: known.user.id }, body, state: requester } : terms,
+    matches: (change) => [terms, { ...terms, demoted: true }].some((each) => change.terms === sortedJson(each)),
     async describe() {
       const lines = [...warnings];
       if (known?.enrolled) {
         const text = `This replaces the password of ${await named(transaction, known)}. Check that they asked for it.`;
         lines.push({ group: 'password_replaced', text });
       }
-      if (known && known.user.role !== body.role)
-        lines.push({ group: 'role_changed', text: `The role changes from ${known.user.role} to ${body.role}.` });
+      if (known && known.user.role !== body.role) {
+        const when = demotes ? 'with the last confirmation' : 'when the code is redeemed';
+        lines.push({
+          group: 'role_changed',
+          text: `The role changes from ${known.user.role} to ${body.role} ${when}.`,
+        });
+      }
       return sentence(`Invite ${userText({ ...body, name })} as ${body.role}.`, accessOf(body), lines, [
         `The requester gets a code that is valid for ${Math.ceil(body.seconds / 3_600)} h.`,
+        demotes && 'This revokes their sessions, their open confirmations, and the invitations from them.',
         oldName !== undefined && oldName !== name && `The name ${JSON.stringify(oldName)} is replaced at once.`,
         SECOND_LOGIN,
       ]);

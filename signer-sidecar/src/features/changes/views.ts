@@ -1,10 +1,11 @@
 import { hash } from 'node:crypto';
 import type { ChangeView } from '@quorum-operator/common/contracts/changes.ts';
 import type { PayeeProposal } from '@quorum-operator/common/contracts/payees.ts';
+import type { AuditActor } from '@quorum-operator/common/formats/audit/entry.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { isWarning, titleOf, WARNING_PREFIX } from '../../base/change-lines.ts';
 import { confirmationRequired, noSuchRecord, type RpcError } from '../../base/errors.ts';
-import { type Change, changeById, descriptionOf, isDeclared, needsRepeating } from './rows.ts';
+import { type Change, changeById, descriptionOf, hasDemoted, isDeclared, needsRepeating, removedBy } from './rows.ts';
 
 export async function findChange(
   { queries, organization }: { readonly queries: Queries; readonly organization: string },
@@ -21,6 +22,9 @@ export const hashOf = (description: readonly string[]): string => hash('sha256',
 export async function changeView(queries: Queries, change: Change): Promise<ChangeView> {
   const { id, kind } = change;
   const description = await descriptionOf(queries, id);
+  const removedId = change.isWaiting && removedBy(change);
+  const sql = 'SELECT issuer, subject FROM users WHERE id = $1';
+  const [removes] = removedId ? await queries.query<AuditActor>(sql, [removedId]) : [];
   const { summary, groups } = change.outline;
   const reasons = groups.flatMap(([group, count]) => (isWarning(group) ? Array<string>(count).fill(group) : []));
   return {
@@ -32,6 +36,8 @@ export async function changeView(queries: Queries, change: Change): Promise<Chan
     groups: groups.map(([group, count]) => ({ title: titleOf(group), count })),
     descriptionSha256: hashOf(description),
     dueAt: change.dueAt?.toISOString(),
+    removes,
+    demoted: hasDemoted(change) || undefined,
     invitation: change.isWaiting && kind === 'invite' ? invitationOf(change) : undefined,
   };
 }
@@ -69,6 +75,8 @@ function nextStepOf(change: Change): string {
     return `Unless an administrator rejects the recovery, its requester can complete it by repeating the request after ${dueAt.toISOString()}.`;
   const missing = required - votes.length;
   const repeat = needsRepeating(change) && 'To complete it, its requester repeats the same request.';
+  if (missing <= 0 && hasDemoted(change))
+    return 'To get the code for a new password, its requester repeats the same request.';
   if (missing <= 0) return repeat || 'It is confirmed, but was not applied. Confirm it again to retry, or reject it.';
   return [
     // A quorum is at least 2, so this is a proposal of payees while the quorum is off.

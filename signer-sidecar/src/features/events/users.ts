@@ -16,6 +16,7 @@ export async function insertUserEvent(
     invite: `${person} was invited as ${role}.`,
     enrol: `${person} enrolled as ${role}.`,
     rename: `${person} was named ${JSON.stringify(name)}.`,
+    demote: `${person} is no longer an administrator.`,
     disable: `${person} was disabled.`,
     enable: `${person} was enabled.`,
     delete: `${person} was deleted.`,

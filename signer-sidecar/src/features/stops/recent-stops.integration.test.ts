@@ -64,6 +64,19 @@ test('a gateway that returns after signing has resumed restores stops, but no li
   expect(await removed()).toEqual(['alice', 'bob']);
 });
 
+test('a gateway that returns after signing has resumed restores a demotion, but no promotion', async () => {
+  const swap = "UPDATE users SET role = CASE role WHEN 'user' THEN 'administrator' ELSE 'user' END";
+  await store.query("INSERT INTO organizations VALUES ('alpha', 1)");
+  for (const role of ['user', 'administrator'])
+    await store.query("INSERT INTO users VALUES (gen_random_uuid(), 'alpha', 'idp', $1, $1, 'active')", [role]);
+  await store.query(swap);
+  await stops.copy();
+  await store.query(swap);
+  await loseAll();
+  await stops.restore(false);
+  expect(await store.query('SELECT role FROM users')).toEqual([{ role: 'user' }, { role: 'user' }]);
+});
+
 test('restores nothing in a database with another identity', async () => {
   await remove('alice');
   await stops.copy();

@@ -25,7 +25,8 @@ export const STOP_TABLES: Readonly<Record<string, StopTable>> = {
   users: {
     insertIf: `r.organization IN (SELECT name FROM organizations) AND NOT EXISTS (
       SELECT FROM users WHERE (organization, issuer, subject) = (r.organization, r.issuer, r.subject))`,
-    lifts: ({ state }, isRemoved) => !isRemoved && state !== 'disabled',
+    // A change of the role also has an entry without the state.
+    lifts: ({ state, role }, isRemoved) => !isRemoved && (state ? state !== 'disabled' : role !== 'user'),
   },
   deleted_users: { insertIf: 'true', lifts: ifRemoved },
   wrapped_keys: { insertIf: 'r.user_id IN (SELECT id FROM users)' },

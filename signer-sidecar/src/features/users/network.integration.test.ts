@@ -270,6 +270,15 @@ it('bootstraps again after the last administrator is deleted, and invalidates th
   expect((await one.users.list()).map(({ user, state }) => [user.subject, state])).toEqual([['heir', 'active']]);
 });
 
+it('lets the only administrator replace a lost password once the security officer has replaced the random PIN', async () => {
+  const { one, secret } = await bootstrapped();
+  await changePin(one.organization, requester('admin'), access(secret), { changedAtToken: false });
+  writeFileSync(tokenFile(), `${TOKEN.label}\ncrypto-user:by hand\n`);
+  await one.users.bootstrap(requester('admin'), 'crypto-user:by hand', 'a password to remember', true);
+  await open(one, (await one.sessions.open(requester('admin'), 'a password to remember')).secret);
+  await sign(one);
+});
+
 it('does not overwrite a pending PIN that the token may already have', async () => {
   const { one, secret } = await bootstrapped();
   await interruptPinChange(one, secret, 'after the token');

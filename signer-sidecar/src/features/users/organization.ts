@@ -21,11 +21,13 @@ import {
 } from '../../adapters/sealing/types.ts';
 import type { Queries, Store } from '../../adapters/store/store.ts';
 import type { Caller } from '../../base/caller.ts';
+import type { RpcError } from '../../base/errors.ts';
 import type { Identity } from '../../base/identity.ts';
 import { type Checkable, type CheckedQueries, quorumCheckOf } from '../../base/quorum-check.ts';
 import { auditEntry } from '../audit/entry.ts';
 import type { AuditLog } from '../audit/log.ts';
-import { sessionInvalid, sessionRequired, tooManyPasswords, toRefusal, wrongPassword, wrongPin } from './refusals.ts';
+import { passwordRefusal } from './lost-password.ts';
+import { sessionInvalid, sessionRequired, tooManyPasswords, toRefusal, wrongPin } from './refusals.ts';
 import {
   type AllowedCredential,
   credentialRows,
@@ -133,25 +135,25 @@ export class Organization {
 
   /**
    * Runs `work` with a password. The attempt is counted before it is tried, and a repeated wrong password counts once.
-   * A wrong password, an unknown user and a disabled user are indistinguishable to the caller.
    * @throws RpcError wrong_password, too_many_passwords, or whatever `work` throws
    */
   async withPassword<T>(requester: Requester, password: string, work: (proof: OpenProof) => Promise<T>): Promise<T> {
     const { identity } = requester;
     const { issuer, subject } = identity;
     const found = identity.kind === 'token' ? await findUser(this.store, this.name, identity) : undefined;
-    // Query even for an unknown user, so that timing does not reveal who is enrolled.
     const wrap = await findWrap(this.store, found?.state === 'active' ? found.user.id : NIL_USER_ID);
     const user: UserRef = found?.user ?? { organization: this.name, id: NIL_USER_ID, issuer, subject, role: 'user' };
     const proof: OpenProof = { kind: 'password', user, wrap, password };
     const name = this.#wrongPasswords.cacheKey(proof);
-    return this.#wrongPasswords.afterFirst(name, () => this.#tryPassword(requester, name, () => work(proof)));
+    const refusal = (): Promise<RpcError> => passwordRefusal(this.store, this.name, identity, found);
+    return this.#wrongPasswords.afterFirst(name, () => this.#tryPassword(requester, name, () => work(proof), refusal));
   }
 
   async #tryPassword<T>(
     { identity, method, remoteAddress: address, countsApart }: Requester,
     name: string,
     work: () => Promise<T>,
+    refusal: () => Promise<RpcError>,
   ): Promise<T> {
     const { issuer, subject } = identity;
     const attempt: Attempt = { issuer: countsApart ? `${method} ${issuer}` : issuer, subject, address };
@@ -160,7 +162,7 @@ export class Organization {
       const wait = await this.#throttle.blocked(attempt);
       if (wait > 0) throw tooManyPasswords(wait);
       this.#parts.onWrongPassword?.();
-      throw wrongPassword();
+      throw await refusal();
     }
     await this.countAttempt(attempt);
     try {
@@ -178,7 +180,7 @@ export class Organization {
       const rules = repeated ? ['password', 'repeated'] : ['password'];
       await this.record({ identity, method, rules, result: 'refused' }, 'wrong-password');
       this.#wrongPasswords.add(name);
-      throw wrongPassword();
+      throw await refusal();
     }
   }
 

@@ -16,13 +16,12 @@ export const sessionInvalid = (cause?: unknown) =>
     cause,
   });
 
-/** Shared by a wrong password, an unknown user and a disabled user, so that callers cannot distinguish them. */
-export const wrongPassword = () =>
-  unauthenticated(
-    'wrong_password',
-    'the password is wrong, or the user is not enrolled or is disabled',
-    'Check the password. If you do not have one yet, ask an administrator of the organization for an invitation.',
-  );
+/** See lost-password.ts, which finds the cause. */
+export const wrongPassword = (
+  message = 'the password is wrong',
+  action = 'Check the password.',
+  details?: Record<string, unknown>,
+): RpcError => unauthenticated('wrong_password', message, action, details);
 
 export const tooManyPasswords = (retryAfterSeconds: number) =>
   throttled(

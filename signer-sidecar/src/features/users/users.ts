@@ -6,7 +6,9 @@ import type { Caller } from '../../base/caller.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { CheckedQueries } from '../../base/quorum-check.ts';
 import type { Access } from './access.ts';
+import { countOtherAdministrators } from './admin-scopes.ts';
 import { type Bootstrap, bootstrapReader } from './bootstraps.ts';
+import { demote } from './demotion.ts';
 import { putName } from './names.ts';
 import type { Organization, Requester } from './organization.ts';
 import { type PinStatus, pinStatusOf } from './pin.ts';
@@ -172,6 +174,16 @@ export class Users {
       await this.#asAdministrator(requester, async (queries, record) => {
         const inviter = (await findUser(queries, name, requester.identity))!.user.id;
         if (known === undefined) await insertUser(queries, invitee, 'invited');
+        const current = await findUser(queries, name, invited);
+        if (role === 'user' && current?.user.role === 'administrator') {
+          await this.#assertNotLast(
+            queries,
+            current.user.id,
+            'Invite another administrator first. To keep your role, pass the role administrator.',
+          );
+          await demote(queries, current);
+          await record(organization.entry(requester, 'demote', { user: { issuer, subject } }));
+        }
         if (invited.name !== undefined) await this.#setName(queries, invitee, invited.name);
         await putInvitation(queries, invitee, secretHash('invitation', code), invitation, inviter);
         await record(organization.entry(requester, 'invite', { user: { issuer, subject }, role, name: invited.name }));
@@ -200,7 +212,8 @@ export class Users {
         const origin = { identity, method, rules, result: 'refused' as const };
         const isNew = (await organization.failed(attempt, codeHash)) === 'new';
         if (isNew) await organization.record(origin, 'enrol');
-        throw invitationInvalid(subject);
+        const isDisabled = (await findUser(organization.store, organization.name, identity))?.state === 'disabled';
+        throw isDisabled ? userDisabled() : invitationInvalid(subject);
       }
       const { user, invitation } = found;
       const { wrap } = await organization
@@ -219,7 +232,7 @@ export class Users {
         if (isDisabled || keyVersion !== wrap.keyVersion || !(await useInvitation(queries, codeHash))) {
           throw invitationInvalid();
         }
-        // Do not demote the last administrator: recovery needs the PIN, which may be unknown.
+        // An invitation of an earlier release demotes only now. Without an administrator, recovery needs the PIN.
         if (user.role !== 'administrator') await this.#assertNotLast(queries, user.id);
         await putWrap(queries, user.id, wrap, codeHash);
         await deleteSessions(queries, 'user_id', user.id);
@@ -342,14 +355,16 @@ export class Users {
     });
   }
 
-  async #assertNotLast(queries: Queries, id: string): Promise<void> {
-    const administrators = await activeAdministrators(queries, this.#organization.name);
-    if (administrators.length > 1 || !administrators.includes(id)) return;
-    throw conflict(
-      'last_administrator',
-      'this is the last administrator of the organization',
-      'Invite another administrator first, or retry with ?force=true. After that, the signer must be initialized again with the PIN.',
-    );
+  async #assertNotLast(
+    queries: Queries,
+    id: string,
+    action = 'Invite another administrator first, or retry with ?force=true. After that, the signer must be initialized again with the PIN.',
+  ): Promise<void> {
+    const { name } = this.#organization;
+    const administrators = await activeAdministrators(queries, name);
+    if (!administrators.includes(id) || (await countOtherAdministrators(queries, name, id)) > 0) return;
+    const which = administrators.length > 1 ? 'whose sign-in has the permission signer:admin' : 'of the organization';
+    throw conflict('last_administrator', `this is the last administrator ${which}`, action);
   }
 
   async #user(id: string): Promise<UserRecord> {

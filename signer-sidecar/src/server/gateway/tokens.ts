@@ -125,10 +125,12 @@ export class TokenVerifier {
     const { claims, key } = await this.#verifyWith(this.#candidates(token), token);
     // The issuers were replaced during the verification.
     if (key.trust.signal.aborted) return this.verify(token);
+    const client = claims.azp ?? claims.client_id ?? claims.appid ?? claims.cid;
     const identity: Identity = {
       kind: 'token',
       issuer: key.issuer.issuer,
       ...userOf(claims, key.issuer),
+      ...(typeof client === 'string' && { client }),
       expiresAt: (claims.exp as number) * 1000,
       withdrawn: key.trust.signal,
     };

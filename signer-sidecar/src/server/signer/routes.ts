@@ -31,6 +31,7 @@ import { statementRoutes } from '../../features/statements/routes.ts';
 import { ticketRoutes } from '../../features/tickets/routes.ts';
 import type { Tickets } from '../../features/tickets/tickets.ts';
 import { transferRoutes } from '../../features/transfers/routes.ts';
+import { recordingAdminScope } from '../../features/users/admin-scopes.ts';
 import { callerRoute } from '../../features/users/caller-route.ts';
 import { namingUsers } from '../../features/users/names.ts';
 import { requiringProof } from '../../features/users/proof-guard.ts';
@@ -97,6 +98,6 @@ export function signerRoutes({ context, tickets, changes, users, reportKey, hasL
   ]
     .flatMap((feature) => feature.map((route) => requiringProof(context, route)))
     .map((route) => quorum?.protect(route) ?? withoutQuorum(route));
-  routes.push(namingUsers(context, callerRoute(store, organization, routes)));
-  return [...routes, openApiRoute(routes)];
+  routes.push(namingUsers(context, callerRoute(context, routes)));
+  return [...routes.map((route) => recordingAdminScope(context, route)), openApiRoute(routes)];
 }
