@@ -5,6 +5,7 @@ import { useApp } from '../ui/app.ts';
 import { useLoad } from '../ui/hooks.ts';
 import { Notice } from '../ui/layout.tsx';
 import { Text } from '../ui/text.tsx';
+import { OwnPermissionMissing, PermissionMissing } from '../views/admin-permission.tsx';
 import { SomebodyWasFirst } from '../views/first-administrator.tsx';
 import { OwnId } from '../views/invitation.tsx';
 import { isReadyToFinish } from '../views/invite.tsx';
@@ -21,11 +22,12 @@ export function SetupNotice(): VNode {
     );
   return (
     <>
-      {can.setup && !can.users && <SomebodyWasFirst />}
+      {can.setup && !me.enrolled && <SomebodyWasFirst />}
+      <OwnPermissionMissing />
       {!me.enrolled && can.enrol && me.scopes.includes('rpc://eth_sendTransaction') && (
         <Notice tone="note">
           To pay or approve, <a href="#/invitation">redeem your invitation</a>.
-          <OwnId subject={me.subject} />
+          {!me.invitedAs && <OwnId subject={me.subject} />}
         </Notice>
       )}
     </>
@@ -88,6 +90,7 @@ export function AdministratorNotices({ view }: { view: string }): VNode | null {
           An invitation that you requested is confirmed. <a href="#/users">Finish it</a>
         </Notice>
       )}
+      <PermissionMissing of={value.withoutAdminScope} />
       {required > 0 && administrators.length <= required && (
         <NoSpare required={required}>{view !== 'users' && <a href="#/users">Invite another</a>}</NoSpare>
       )}

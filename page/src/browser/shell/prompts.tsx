@@ -8,6 +8,7 @@ import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Failure, Loaded } from '../ui/layout.tsx';
 import { prompt } from '../ui/prompt.ts';
+import { explainLostPassword } from '../views/lost-password.ts';
 
 /** Starts the `state` of a sign-in in a second tab, and names the channel on which that tab returns the code. */
 export const RENEWAL = 'renewal.';
@@ -16,7 +17,7 @@ export const RENEWAL = 'renewal.';
 export function askForPassword(api: Api): Promise<Schemas['NewSession']> {
   return prompt((resolve, cancel) => {
     const open = async ({ password = '' }: Fields) =>
-      resolve(await api.call('post', '/v1/sessions', { body: { password } }));
+      resolve(await api.call('post', '/v1/sessions', { body: { password } }).catch(explainLostPassword));
     return (
       <Dialog title="Confirm with your password" onClose={cancel}>
         <Form submit="Confirm" onSubmit={open} onCancel={cancel}>

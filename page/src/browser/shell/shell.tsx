@@ -75,7 +75,7 @@ export function Shell(connection: Connection): VNode {
   useWindowEvent('offline', setLastEvent);
   const app = loading.value;
   const sections = app ? sectionsOf(app) : [];
-  const home = app?.can.setup && !app.can.users ? 'setup' : sections[0]?.path;
+  const home = app?.can.setup && !app.me.enrolled ? 'setup' : sections[0]?.path;
   const { path = home, id } = currentView();
   const hasPassword = app?.can.enrol && app.me.enrolled;
   const section = [...sections, ...(hasPassword ? [PASSWORD] : [])].find((each) => each.path === path);
@@ -89,7 +89,7 @@ export function Shell(connection: Connection): VNode {
   // A count in the background must neither renew the sign-in nor ask for one.
   const count = useLoad(
     async () => {
-      if (!app?.can.pay || !app.can.approvals) return 0;
+      if (!app?.can.sign || !app.can.approvals) return 0;
       const { waiting, waitingCalls } = await api.call('get', '/v1/me/approvals', { once: true });
       return waiting + waitingCalls;
     },

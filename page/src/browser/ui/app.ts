@@ -6,7 +6,9 @@ import type { Schemas } from '../api/types.ts';
 /** Decides only what the page shows. The gateway checks every request. */
 export type Permissions = Record<
   | 'balances'
+  | 'sign'
   | 'pay'
+  | 'propose'
   | 'payees'
   | 'payments'
   | 'approvals'
@@ -20,12 +22,16 @@ export type Permissions = Record<
   boolean
 >;
 
-export function permissionsOf({ scopes, enrolled, hasAdminScope }: Schemas['Caller'], readOnly = false): Permissions {
+export function permissionsOf(me: Schemas['Caller'], readOnly = false): Permissions {
+  const { scopes, enrolled, hasAdminScope, paysFrom, mayPropose } = me;
   const has = (scope: string): boolean => scopes.includes(scope);
   const isReader = has('signer:payments:read');
+  const sign = !readOnly && enrolled && has('rpc://eth_sendTransaction');
   return {
     balances: has('rpc://eth_call'),
-    pay: !readOnly && enrolled && has('rpc://eth_sendTransaction'),
+    sign,
+    pay: sign && paysFrom.length > 0,
+    propose: sign && mayPropose,
     payees: isReader || (enrolled && has('rpc://eth_sendTransaction')),
     payments: isReader || has('rpc://eth_getTransactionByHash'),
     approvals: isReader || (enrolled && has('rpc://eth_getTransactionByHash')),

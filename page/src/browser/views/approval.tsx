@@ -135,7 +135,7 @@ function Decision({ request, reload }: Props): VNode {
   };
   useHeldView(busy);
   const isOwn = isSame(user, me);
-  const isApprover = can.pay && !isOwn && required.roles.some((role) => me.roles.includes(role));
+  const isApprover = can.sign && !isOwn && required.roles.some((role) => me.roles.includes(role));
   const missing = required.count - approvers.length;
   const waitsForOthers = missing > 0 && approvers.some((approver) => isSame(approver, me));
   return (
@@ -159,7 +159,7 @@ function Decision({ request, reload }: Props): VNode {
                   : `Approve and ${call ? 'sign' : 'pay'}`}
           </Button>
         )}
-        {can.pay && (isOwn || isApprover || can.freeze) && (
+        {can.sign && (isOwn || isApprover || can.freeze) && (
           <Close request={request} reload={reload} action={isOwn ? 'withdraw' : 'reject'} />
         )}
         {/* The proxy's URL has a secret with which its holder acts as this user. */}

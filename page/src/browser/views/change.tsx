@@ -70,7 +70,11 @@ function Details(change: ChangeView): VNode {
   const isClosedByUser = closedBy && closedBy.issuer !== 'quorum-operator' && state !== 'applied';
   return (
     <>
-      <Notice tone={tone} title={title}>
+      <Notice tone={tone} title={change.demoted ? 'This user is no longer an administrator' : title}>
+        {change.demoted &&
+          state !== 'pending' &&
+          state !== 'applied' &&
+          'No new code was issued. Their password stays valid. '}
         <Closure by={isClosedByUser ? closedBy : undefined} reason={reason} />
         {change.invitation ? <InvitationStep {...change} /> : sentences(nextStep)}
       </Notice>
@@ -147,13 +151,16 @@ function Decision({ change, reload }: { change: ChangeView; reload(): void }): V
             </Button>
           )}
           {isReadyToFinish(change, me) && <FinishInvitation change={change} onInvited={setInvited} reload={reload} />}
-          {state === 'pending' && <Button onClick={() => setRejecting(true)}>Reject</Button>}
+          {state === 'pending' && !isSamePerson(me, change.removes) && (
+            <Button onClick={() => setRejecting(true)}>Reject</Button>
+          )}
         </div>
       )}
       {invited && <InvitationOutcome invited={invited} onClose={() => setInvited(undefined)} />}
       {isRejecting && state === 'pending' && (
         <Dialog title="Reject this change?" onClose={() => setRejecting(false)}>
           <Form submit="Reject change" kind="danger" onSubmit={reject} onCancel={() => setRejecting(false)}>
+            {change.demoted && <p>This stops only the new code. The user does not become an administrator again.</p>}
             <Input label="Reason (optional)" name="reason" />
           </Form>
         </Dialog>

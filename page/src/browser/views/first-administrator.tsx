@@ -2,6 +2,7 @@
 import { personText } from '@quorum-operator/common/formats/person.ts';
 import type { VNode } from 'preact';
 import { GatewayError, problemOf } from '../api/errors.ts';
+import type { Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { type Fields, Form, Input } from '../ui/form.tsx';
 import { useLoad } from '../ui/hooks.ts';
@@ -43,6 +44,18 @@ export function Bootstrap(): VNode {
   );
 }
 
+/** Whether the user's sign-in may administer the signer, but its administrators have neither enrolled nor invited them. */
+export const isShutOut = ({ hasAdminScope, enrolled, invitedAs }: Schemas['Caller']): boolean =>
+  hasAdminScope && !enrolled && invitedAs === undefined;
+
+/** Whoever took the signer over can also send an invitation, so an invited user is still told whom to check. */
+function adviceFor(me: Schemas['Caller'], first: Schemas['Actor']): string {
+  const remedy = 'ask your provider for a new signer with new keys.';
+  if (isSamePerson(me, first)) return `If you did not do this, put no funds in the accounts, and ${remedy}`;
+  if (isShutOut(me)) return `Ask that person. If no colleague did this, put no funds in the accounts, and ${remedy}`;
+  return `If that was no colleague of yours, ${remedy}`;
+}
+
 export function Bootstraps(): VNode {
   const { api, me } = useApp();
   const history = useLoad(() => api.call('get', '/v1/setup'));
@@ -63,14 +76,7 @@ export function Bootstraps(): VNode {
               An earlier first administrator had full control of its keys.
             </Notice>
           )}
-          {bootstraps.length > 0 && (
-            <p>
-              {isSamePerson(me, bootstraps.at(-1)!.user)
-                ? 'If you did not do this'
-                : 'Ask that person. If no colleague did this'}
-              , put no funds in the accounts, and ask your provider for a new signer with new keys.
-            </p>
-          )}
+          {bootstraps.length > 0 && <p>{adviceFor(me, bootstraps.at(-1)!.user)}</p>}
         </>
       )}
     </Loaded>
@@ -79,8 +85,12 @@ export function Bootstraps(): VNode {
 
 /** For a user whose sign-in may administer the signer, but who is no administrator. */
 export function SomebodyWasFirst(): VNode {
+  const isWarning = isShutOut(useApp().me);
   return (
-    <Notice tone="warn" title="Somebody else has set up this signer">
+    <Notice
+      tone={isWarning ? 'warn' : 'note'}
+      title={isWarning ? 'Somebody else has set up this signer' : 'This signer is set up'}
+    >
       <div class="stack">
         <Bootstraps />
       </div>

@@ -7,10 +7,12 @@ import type { InputOf, Schemas } from '../api/types.ts';
 import { useApp } from '../ui/app.ts';
 import { Button, type Fields, Form, Input, Select } from '../ui/form.tsx';
 import { useAction } from '../ui/hooks.ts';
-import { Dialog, DialogLink, Facts, Failure } from '../ui/layout.tsx';
+import { Dialog, DialogLink, Facts, Failure, Notice } from '../ui/layout.tsx';
 import { useHeldView } from '../ui/navigation.ts';
 import { counted, isSamePerson, Person, Time } from '../ui/text.tsx';
+import { isNeeded } from './admin-permission.tsx';
 import { asWaiting, type Directory, type User, type Waiting } from './directory.ts';
+import { LOST_PASSWORD } from './lost-password.ts';
 
 /** `lost` stands for a request without a response, which may have used up its change. */
 export type Invited = Schemas['Invitation'] | Waiting | 'lost';
@@ -39,9 +41,11 @@ export function InviteDialog({ directory, user, initialRole = 'user', reload, on
   const open = directory.invitations.find(({ userId }) => userId === user?.id);
   const [role, setRole] = useState(open?.role ?? user?.role ?? initialRole);
   const [invited, setInvited] = useState<Invited>();
+  const demotes = user?.role === 'administrator' && role === 'user';
   const send = async ({ subject = '', name = '' }: Fields): Promise<void> => {
     const invitee = user ?? { issuer: me.issuer, subject: subject.trim() };
-    // The gateway would rename that user at once, and change their role when they redeem the code.
+    if (isSamePerson(me, invitee)) throw new Error(`This is your own ID. ${LOST_PASSWORD[me.passwordReset!]}`);
+    // The gateway would rename that user and change their role.
     if (!user && directory.users.some((each) => isSamePerson(each, invitee)))
       throw new Error('A user already has this ID. To give them a new code, choose Invite again under Users.');
     const body = { issuer: invitee.issuer, subject: invitee.subject, role, seconds: THREE_DAYS_SECONDS };
@@ -55,7 +59,8 @@ export function InviteDialog({ directory, user, initialRole = 'user', reload, on
           <>
             <Person of={user} />
             <p>
-              {user.enrolled && 'Their password and role stay until they redeem the new code. '}
+              {user.enrolled &&
+                `Their password ${demotes ? 'stays' : 'and role stay'} until they redeem the new code. `}
               Any earlier code stops working.
             </p>
           </>
@@ -73,9 +78,15 @@ export function InviteDialog({ directory, user, initialRole = 'user', reload, on
         <Select
           label="Role"
           value={role}
-          options={Object.entries(ROLES)}
+          options={Object.entries(ROLES).filter(([each]) => each !== 'user' || !user || !isNeeded(user, directory))}
           onChange={(value) => setRole(value as User['role'])}
         />
+        {demotes && (
+          <Notice tone="warn" title="They stop being an administrator">
+            This takes effect {directory.required > 0 ? 'with the last confirmation' : 'at once'}. Their sessions, their
+            open confirmations and the invitations from them are revoked.
+          </Notice>
+        )}
         {role === 'administrator' && (
           <small>They also need the administrator's permission at your identity provider.</small>
         )}

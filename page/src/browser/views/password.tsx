@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { useApp } from '../ui/app.ts';
 import { type Fields, Form, Input } from '../ui/form.tsx';
 import { Heading, Notice } from '../ui/layout.tsx';
+import { LOST_PASSWORD } from './lost-password.ts';
 
 export function NewPassword(): VNode {
   return (
@@ -28,7 +29,7 @@ export function newPasswordOf({ password = '', repeated }: Fields): string {
 }
 
 export function ChangePassword(): VNode {
-  const { api } = useApp();
+  const { api, me } = useApp();
   const [isChanged, setChanged] = useState(false);
   const change = async (fields: Fields): Promise<void> => {
     const { current = '' } = fields;
@@ -51,7 +52,7 @@ export function ChangePassword(): VNode {
               type="password"
               autocomplete="current-password"
               required
-              hint="If you have lost it, ask an administrator to invite you again."
+              hint={LOST_PASSWORD[me.passwordReset!]}
             />
             <NewPassword />
             <p>This revokes your approvals and confirmations of requests that still wait.</p>

@@ -49,7 +49,7 @@ function Status({ proposal, onWithdraw }: { proposal: Proposal; onWithdraw(): vo
       {state === 'pending' && (
         <div class="links">
           {can.changes && <a href={`#/changes/${id}`}>Review</a>}
-          {can.pay && isSamePerson(me, user) && (
+          {can.sign && isSamePerson(me, user) && (
             <Button kind="link" onClick={onWithdraw}>
               Withdraw
             </Button>

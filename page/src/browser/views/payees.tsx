@@ -25,7 +25,7 @@ export function Payees(): VNode {
   );
   const [form, setForm] = useState<ProposalForm>();
   const [round, setRound] = useState(0);
-  const open = can.pay && list.value?.selfService ? setForm : undefined;
+  const open = can.propose && list.value?.selfService ? setForm : undefined;
   const close = (): void => {
     setForm(undefined);
     setRound(round + 1);

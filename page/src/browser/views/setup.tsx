@@ -32,13 +32,7 @@ export function Setup(): VNode {
       ) : me.signerHasAdministrator ? (
         <>
           <SomebodyWasFirst />
-          <div class="card stack">
-            <p>
-              If that was a colleague, ask them to invite you as an administrator.{' '}
-              {can.enrol && <a href="#/invitation">Enter your invitation code</a>}
-            </p>
-            <OwnId subject={me.subject} />
-          </div>
+          <NextStep />
         </>
       ) : (
         <>
@@ -54,6 +48,23 @@ export function Setup(): VNode {
           </ol>
         </>
       )}
+    </div>
+  );
+}
+
+/** For a user with signer:admin who is no administrator. */
+function NextStep(): VNode {
+  const { me, can } = useApp();
+  const request = me.enrolled
+    ? 'You are a user. To administer the signer, ask an administrator to invite you as one.'
+    : 'If that was a colleague, ask them to invite you as an administrator.';
+  return (
+    <div class="card stack">
+      <p>
+        {me.invitedAs ? `You are invited as ${me.invitedAs === 'user' ? 'a user' : 'an administrator'}.` : request}{' '}
+        {can.enrol && <a href="#/invitation">Enter your invitation code</a>}
+      </p>
+      {!me.invitedAs && <OwnId subject={me.subject} />}
     </div>
   );
 }
@@ -147,7 +158,8 @@ function AdministratorsStep({ directory, reload }: StepProps): VNode {
     <Step number={3} isDone={length >= wanted} status={length > 1 && `${length} of ${wanted} active`}>
       <p>
         The quorum needs {wanted - 1} administrators, and a spare for the day that one leaves or loses their password.
-        Each counts once they have redeemed their invitation. <a href="#/users">Manage the users</a>
+        Each counts once they have redeemed their invitation and signed in with the administrator's permission.{' '}
+        <a href="#/users">Manage the users</a>
       </p>
       <dl>
         {candidatesOf(directory).map((user) => (
@@ -156,7 +168,7 @@ function AdministratorsStep({ directory, reload }: StepProps): VNode {
               <Person of={user} />
             </dt>
             <dd>
-              <UserState user={user} invitations={directory.invitations} />
+              <UserState user={user} directory={directory} />
             </dd>
           </div>
         ))}
@@ -185,7 +197,7 @@ function QuorumStep({ directory, reload }: StepProps): VNode {
     );
   const missing = [
     pin?.state !== 'random' && pin?.state !== 'fixed' && 'Rotate the PIN first.',
-    administrators.length < SMALLEST_QUORUM && 'A second administrator must redeem their invitation first.',
+    administrators.length < SMALLEST_QUORUM && 'A second administrator must be active first.',
   ].filter(Boolean);
   return (
     <Step number={4} status={waiting.length > 0 && 'Waits for confirmation'}>

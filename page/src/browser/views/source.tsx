@@ -24,8 +24,11 @@ interface SourceProps {
 }
 
 export function SourceFields({ assets: { accounts: all, tokens }, paying, initial = {} }: SourceProps): VNode {
-  const { can } = useApp();
-  const accounts = [...all.filter(({ retired }) => !retired), ...all.filter(({ retired }) => retired && !paying)];
+  const { me, can } = useApp();
+  const known = [...all.filter(({ retired }) => !retired), ...all.filter(({ retired }) => retired && !paying)];
+  const own = known.filter(({ name }) => me.paysFrom.includes(name));
+  // The profile may be older than the accounts.
+  const accounts = paying && own.length > 0 ? own : known;
   const isListed = initial.token === 'native' || tokens.some(({ token }) => token === initial.token);
   const first =
     accounts.find(({ name }) => name === initial.account) ??
@@ -42,7 +45,7 @@ export function SourceFields({ assets: { accounts: all, tokens }, paying, initia
     rules.some((rule) => rule.privateFor ?? rule.privateFrom);
   return (
     <>
-      {accounts.length > 1 && (
+      {known.length > 1 && (
         <Select
           label="Account"
           name="account"

@@ -6,6 +6,7 @@ import { Button } from '../ui/form.tsx';
 import { Badge, Heading, Loaded } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
 import { counted, isSamePerson, Person, Text, Time } from '../ui/text.tsx';
+import { isNeeded } from './admin-permission.tsx';
 import { type Directory, type User, useDirectory } from './directory.ts';
 import { FinishInvitation, InvitationOutcome, InviteDialog, type Invited, isReadyToFinish, ROLES } from './invite.tsx';
 import { type USER_ACTIONS, UserActionDialog } from './user-action.tsx';
@@ -87,10 +88,11 @@ function Requests({ directory, ...finishing }: RequestsProps): VNode | null {
 }
 
 /** Administrators do not remove themselves here, so that the last one cannot lock the organization out. */
-function actionsOf({ state }: User, isSelf: boolean, hasSessions: boolean): Action[] {
-  if (state === 'disabled') return ['Rename', 'Enable', 'Delete'];
+function actionsOf(user: User, directory: Directory, isSelf: boolean, hasSessions: boolean): Action[] {
+  if (user.state === 'disabled') return ['Rename', 'Enable', 'Delete'];
   const own: Action[] = hasSessions ? ['Rename', 'End sessions'] : ['Rename'];
-  return isSelf ? own : [...own, 'Invite again', 'Disable', 'Delete'];
+  if (isSelf) return own;
+  return isNeeded(user, directory) ? [...own, 'Invite again'] : [...own, 'Invite again', 'Disable', 'Delete'];
 }
 
 function UserTable({ directory, onChoose }: { directory: Directory; onChoose(chosen: Chosen): void }): VNode {
@@ -98,7 +100,7 @@ function UserTable({ directory, onChoose }: { directory: Directory; onChoose(cho
   const sessionsOf = (user: User): number => directory.sessions.filter((each) => isSamePerson(each, user)).length;
   const actions = (user: User): VNode => (
     <div class="links">
-      {actionsOf(user, isSamePerson(user, me), sessionsOf(user) > 0).map((action) => (
+      {actionsOf(user, directory, isSamePerson(user, me), sessionsOf(user) > 0).map((action) => (
         <Button key={action} kind="link" onClick={() => onChoose({ action, user })}>
           {action}
         </Button>
@@ -110,7 +112,7 @@ function UserTable({ directory, onChoose }: { directory: Directory; onChoose(cho
     Role: ({ role }) => ROLES[role],
     Status: (user) => (
       <>
-        <UserState user={user} invitations={directory.invitations} />
+        <UserState user={user} directory={directory} />
         {sessionsOf(user) > 0 && <small>{counted(sessionsOf(user), 'open session')}</small>}
       </>
     ),
@@ -119,11 +121,18 @@ function UserTable({ directory, onChoose }: { directory: Directory; onChoose(cho
   return <Table what="users" columns={columns} rows={directory.users} />;
 }
 
-export function UserState({ user, invitations }: { user: User } & Pick<Directory, 'invitations'>): VNode {
-  const open = invitations.find(({ userId }) => userId === user.id);
+export function UserState({ user, directory }: { user: User; directory: Directory }): VNode {
+  const open = directory.invitations.find(({ userId }) => userId === user.id);
+  const isUser = (person: Schemas['Actor']): boolean => isSamePerson(person, user);
   return (
     <>
-      {user.state === 'active' && <Badge tone="good">Active</Badge>}
+      {user.state === 'active' &&
+        (directory.withoutAdminScope?.some(isUser) ? (
+          <Badge tone="warn">Lacks the permission</Badge>
+        ) : (
+          <Badge tone="good">Active</Badge>
+        ))}
+      {directory.unchecked?.some(isUser) && <small>Their permission is checked at their next sign-in</small>}
       {user.state === 'disabled' && <Badge tone="plain">Disabled</Badge>}
       {user.state === 'invited' &&
         (open ? <Badge tone="note">Invited</Badge> : <Badge tone="warn">Needs a new invitation</Badge>)}
