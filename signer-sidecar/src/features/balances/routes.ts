@@ -5,7 +5,7 @@ import { type RestRequest, type RestRoute, route } from '../../base/rest-route.t
 import { address } from '../../base/rest-shared.ts';
 import { namedAccount } from '../accounts/accounts.ts';
 import { accountSchema } from '../accounts/routes.ts';
-import { freezeViews } from '../freezes/views.ts';
+import { freezeViews } from '../changes/freeze-views.ts';
 import { readsAllPayments } from '../payments/access.ts';
 import { briefly } from '../payments/receipt.ts';
 import { type BalanceContext, balanceSchema, balancesOf, policyTokens } from './balances.ts';

@@ -8,6 +8,7 @@ import { auditRoutes } from '../../features/audit/routes.ts';
 import { assetRoute } from '../../features/balances/asset-route.ts';
 import { balanceRoutes } from '../../features/balances/routes.ts';
 import { callRoutes } from '../../features/calls/routes.ts';
+import { freezeViews } from '../../features/changes/freeze-views.ts';
 import { withoutQuorum } from '../../features/changes/guard.ts';
 import { proposalVotes } from '../../features/changes/proposal-votes.ts';
 import { Quorum } from '../../features/changes/quorum.ts';
@@ -15,7 +16,6 @@ import { type ChangeServices, changeRoutes } from '../../features/changes/routes
 import { databaseRoutes } from '../../features/database/routes.ts';
 import { eventRoutes } from '../../features/events/routes.ts';
 import { freezeRoutes } from '../../features/freezes/routes.ts';
-import { freezeViews } from '../../features/freezes/views.ts';
 import { transactionRoutes } from '../../features/history/routes.ts';
 import { settlementRoutes } from '../../features/history/settlement-routes.ts';
 import { ledgerRoutes } from '../../features/ledger/routes.ts';
