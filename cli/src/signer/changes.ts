@@ -1,4 +1,5 @@
 /** The actions of `signer` for the administrator quorum. */
+import { inQuotes } from '@quorum-operator/common/base/printable.ts';
 import { type ChangeList, type ChangeView, change as changeSchema } from '@quorum-operator/common/contracts/changes.ts';
 import { groupsOf } from '@quorum-operator/common/formats/change-groups.ts';
 import { personText } from '@quorum-operator/common/formats/person.ts';
@@ -56,7 +57,7 @@ function linesOf({ values }: Run, change: ChangeView): string[] {
     ...(warnings.length > 0 ? [`Warnings above: ${warnings.length}. The worst is: ${change.groups[0]!.title}.`] : []),
     `Requested at ${requestedAt} by ${requesterText(change)}.`,
     ...confirmations.map((each) => `Confirmed by ${personText(each)}.`),
-    ...(closing ? [`${closing} by ${personText(closedBy!)}${reason ? `: ${JSON.stringify(reason)}` : '.'}`] : []),
+    ...(closing ? [`${closing} by ${personText(closedBy!)}${reason ? `: ${inQuotes(reason)}` : '.'}`] : []),
   ];
 }
 

@@ -5,8 +5,6 @@ import type { Schemas } from '../api/types.ts';
 import { useApp } from './app.ts';
 import { plainAmounts, timeText } from './wording.ts';
 
-export { timeText };
-
 /** Text that a user or a contract wrote. Invisible characters are escaped, and its direction affects nothing around it. */
 export function Text({ of }: { of: string | undefined }): VNode {
   return <bdi dir="ltr">{printable(of ?? '')}</bdi>;

@@ -8,8 +8,8 @@ import { Button, type Fields, Form, Input } from '../ui/form.tsx';
 import { useAction, useLoad } from '../ui/hooks.ts';
 import { Dialog, Failure, Heading, Loaded, Notice } from '../ui/layout.tsx';
 import { useHeldView } from '../ui/navigation.ts';
-import { counted, Person, Text, Time, timeText } from '../ui/text.tsx';
-import { sentences } from '../ui/wording.ts';
+import { counted, Person, Text, Time } from '../ui/text.tsx';
+import { adviceOf, sentences } from '../ui/wording.ts';
 import { ApprovalBadge, PROGRESS } from './approvals.tsx';
 import { CallFunds, CallOutcome, CallTerms } from './call.tsx';
 import { acceptingAfter } from './doubts.tsx';
@@ -61,7 +61,7 @@ export function Approval({ id }: { id: string }): VNode {
 function Details({ request, reload }: Props): VNode {
   const { file, call, transactionId, blocked, nextStep, warnings } = request;
   const more = historyFacts(request);
-  const advice = nextStep?.replace(request.expiresAt, timeText);
+  const advice = adviceOf(nextStep);
   const isApproved = request.state === 'pending' && request.approvers.length >= request.required.count;
   return (
     <>

@@ -7,6 +7,7 @@ import { useLoad } from '../ui/hooks.ts';
 import { Badge, Dialog, Loaded, type Tone } from '../ui/layout.tsx';
 import { type Columns, Table } from '../ui/table.tsx';
 import { Closure, isSamePerson, Person, Text, Time } from '../ui/text.tsx';
+import { lineText, sentences } from '../ui/wording.ts';
 import { Edits } from './payee-edits.tsx';
 
 type Proposal = Schemas['PayeeProposal'];
@@ -29,7 +30,7 @@ function Contents({ id, summary, edits, count }: Proposal): VNode {
     <>
       {count > EDITS_SHOWN && (
         <p>
-          <Text of={summary} />
+          <Text of={lineText(summary)} />
         </p>
       )}
       <Edits key={id} of={edits} first={EDITS_SHOWN} />
@@ -44,7 +45,7 @@ function Status({ proposal, onWithdraw }: { proposal: Proposal; onWithdraw(): vo
   return (
     <>
       <Badge tone={STATES[state][0]}>{STATES[state][1]}</Badge>
-      {state === 'pending' && <small>{nextStep}</small>}
+      {state === 'pending' && <small>{sentences(nextStep)}</small>}
       <Closure by={state === 'rejected' ? closedBy : undefined} reason={reason} />
       {state === 'pending' && (
         <div class="links">
