@@ -67,6 +67,16 @@ describe.skipIf(CHROMIUM === undefined)('finding things on a phone in another ti
     await tab.sees('rent/2');
   });
 
+  test("words a warning with the reader's time, without their issuer, and with the reason as it was typed", async () => {
+    const terms = { receiver: 'Acme Supplies', token: bank.token, amount: '20000', amountUnits: 'token' };
+    const request = () => bank.rest('paula', '/v1/transfers', { ...terms, reference: 'big', password: PASSWORD });
+    const { id } = await request();
+    const { requestedAt } = await bank.rest('anna', `/v1/approvals/${id}/reject`, { reason: 'Not "ours"' });
+    const tab = await visit('anna', `approvals/${(await request()).id}`);
+    const time = new Date(requestedAt).toLocaleString('en-GB', { timeZone, dateStyle: 'medium', timeStyle: 'short' });
+    await tab.sees('User anna rejected', `on ${time} and`, '“Not "ours"”');
+  });
+
   test('leads from the notice to an unrecorded debit on a later page, which Back and a reload keep', async () => {
     const [account, payer] = [(await bank.rest('adele', '/v1/accounts')).accounts[0].address, addressOf('customer')];
     const send = (from: string, to: string, coins: string) =>
