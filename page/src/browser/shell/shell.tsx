@@ -177,8 +177,8 @@ export function Shell(connection: Connection): VNode {
 function Content({ app, section, id }: { app: App; section: Section | undefined; id: string | undefined }): VNode {
   const { me, can } = app;
   const { View = Unavailable, Item = Unavailable } = section ?? {};
-  const { visit } = currentView();
   const view = [section?.path, id].filter(Boolean).join('/');
+  const key = `${view} ${currentView().visit}`;
   return (
     <AppContext.Provider value={app}>
       <FreezeNotice view={view} />
@@ -190,9 +190,9 @@ function Content({ app, section, id }: { app: App; section: Section | undefined;
         </Notice>
       )}
       {id === undefined ? (
-        <View key={visit} />
+        <View key={key} />
       ) : /^[0-9a-f-]{36}$/i.test(id) ? (
-        <Item key={visit} id={id} />
+        <Item key={key} id={id} />
       ) : (
         <Unavailable />
       )}

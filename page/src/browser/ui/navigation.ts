@@ -59,11 +59,13 @@ export function pushView(path: string): void {
 
 type Query = Readonly<Record<string, string | undefined>>;
 
-let current = { hash: location.hash, visit: 0 };
+const queryText = (): string => location.hash.split('?')[1] ?? '';
 
-/** Reads `#/path/id?query`. `visit` changes when the user navigates, but not when a view changes its own query. */
+let current = { query: queryText(), visit: 0 };
+
+/** Reads `#/path/id?query`. `visit` changes when the user navigates to another query, but not when a view sets its own. */
 export function currentView(): { path?: string; id?: string; visit: number } {
-  if (location.hash !== current.hash) current = { hash: location.hash, visit: current.visit + 1 };
+  if (queryText() !== current.query) current = { query: queryText(), visit: current.visit + 1 };
   const [, path, id] = /^#\/([^/?]+)(?:\/([^?]+))?/.exec(location.hash) ?? [];
   return { path, id, visit: current.visit };
 }
@@ -71,14 +73,13 @@ export function currentView(): { path?: string; id?: string; visit: number } {
 /** A review or a dialog does not outlive Back or a reload, so neither do its filters and pages. */
 const isTransient = (): boolean => holds > 0 || history.state === STEP;
 
-const readQuery = (): Query =>
-  isTransient() ? {} : Object.fromEntries(new URLSearchParams(location.hash.split('?')[1]));
+const readQuery = (): Query => (isTransient() ? {} : Object.fromEntries(new URLSearchParams(queryText())));
 
 function writeQuery(values: Query): void {
   if (isTransient()) return;
   const query = String(new URLSearchParams(Object.entries(values).filter(([, value]) => value) as string[][]));
   history.replaceState(history.state, '', `${location.hash.split('?')[0] || '#/'}${query && `?${query}`}`);
-  current = { ...current, hash: location.hash };
+  current = { ...current, query: queryText() };
 }
 
 /** A view's filters, which are kept in the URL for Back and a reload. Setting them returns its lists to their first page. */
@@ -97,8 +98,8 @@ export function usePosition(list: string): [string, (position: string) => void] 
   const [position, setPosition] = useState(() => readQuery()[name] ?? '');
   const keep = (next: string): void => writeQuery({ ...readQuery(), [name]: next });
   useLayoutEffect(() => {
-    const { visit } = currentView();
-    return () => void (name in readQuery() && visit === currentView().visit && keep(''));
+    const view = JSON.stringify(currentView());
+    return () => void (name in readQuery() && view === JSON.stringify(currentView()) && keep(''));
   }, []);
   const set = (next: string): void => {
     keep(next);
