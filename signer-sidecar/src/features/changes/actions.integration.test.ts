@@ -2,8 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import type { Queries } from '../../adapters/store/store.ts';
 import { insertTransactions } from '../transactions/rows.ts';
 import { ACTIONS } from './actions.ts';
+import { outdatedChanges } from './outdated.ts';
+import { insertChange } from './rows.ts';
 
 const [address, token, recipient] = ['a', 'b', 'c'].map((digit) => `0x${digit.repeat(40)}`) as [string, string, string];
 const store = new EmbeddedStore('memory://', pino({ level: 'silent' }));
@@ -30,4 +33,42 @@ test("describes the settlement of a public payment with its terms, and a private
     expect.stringMatching(new RegExp(`4,?711 .* to ${recipient} with reference invoice`)),
     `Record private payment ${ids[1]} as not paid, so that it can be paid again.`,
   ]);
+});
+
+test('runs the rule of a waiting change again only after its user has changed', async () => {
+  const name = { organization: 'alpha', signer: 'signer' };
+  const ids = Array.from({ length: 20 }, () => randomUUID());
+  await store.query("INSERT INTO organizations VALUES ('alpha', 1)");
+  await store.query("INSERT INTO users SELECT id, 'alpha', 'i', id, 'user', 'active' FROM unnest($1::uuid[]) AS id", [
+    ids,
+  ]);
+  const changes: string[] = [];
+  for (const id of ids) {
+    const change = {
+      kind: 'disable',
+      terms: { params: { id } },
+      required: 2,
+      requester: { issuer: 'i', subject: 's' },
+    } as const;
+    changes.push(await insertChange(store, name, change, { summary: '', lines: [] }));
+  }
+  const check = async () => {
+    let statements = 0;
+    const query: Queries['query'] = (sql, parameters) => {
+      statements += 1;
+      return store.query(sql, parameters);
+    };
+    const transaction = {
+      ...name,
+      queries: { query },
+      administrators: [],
+      voters: [],
+      status: { record: { required: 2 } },
+    };
+    return { outdated: (await outdatedChanges(transaction as never)).map(({ id }) => id), statements };
+  };
+  expect(await check()).toEqual({ outdated: [], statements: 22 });
+  expect(await check()).toEqual({ outdated: [], statements: 2 });
+  await store.query("UPDATE users SET state = 'disabled' WHERE id = $1", [ids[7]]);
+  expect(await check()).toEqual({ outdated: [changes[7]], statements: 3 });
 });

@@ -1,21 +1,13 @@
 /** The only source of `CheckedQueries`. */
 import { changeClosed, databaseNotAccepted, RpcError } from '../../base/errors.ts';
-import { isSameUser } from '../../base/identity.ts';
 import type { CheckedQueries, QuorumAction, QuorumCheck } from '../../base/quorum-check.ts';
 import type { RestRequest, RestRoute } from '../../base/rest-route.ts';
 import type { Origin } from '../audit/entry.ts';
 import { ACTIONS } from './actions.ts';
-import {
-  type ActionTerms,
-  closeChange,
-  isConfirmed,
-  isFor,
-  mayDecide,
-  type Proposal,
-  withdrawChanges,
-} from './changes.ts';
+import { closeChange, isConfirmed, isFor, mayDecide, type Proposal, withdrawChanges } from './changes.ts';
 import type { Decision } from './decisions.ts';
-import { type Change, needsRepeating, waitingChanges } from './rows.ts';
+import { outdatedChanges } from './outdated.ts';
+import type { Change } from './rows.ts';
 import { type ChangeContext, lockQuorum, type QuorumTransaction } from './state.ts';
 import { findChange, unconfirmed } from './views.ts';
 
@@ -92,28 +84,4 @@ export async function applyIfDecided(
   const applied = await closeChange(transaction, change, 'applied');
   await decision.apply(transaction.queries as CheckedQueries, change.id);
   return applied;
-}
-
-async function outdatedChanges(transaction: QuorumTransaction): Promise<Change[]> {
-  const outdated: Change[] = [];
-  for (const change of await waitingChanges(transaction.queries, transaction.organization))
-    if (change.signer === transaction.signer && (await isOutdated(transaction, change))) outdated.push(change);
-  return outdated;
-}
-
-/** Whether a request's change can no longer be applied as it was shown. */
-async function isOutdated(transaction: QuorumTransaction, change: Change): Promise<boolean> {
-  const { kind, requester } = change;
-  const { params = {}, body, withPin }: ActionTerms & { withPin?: boolean } = JSON.parse(change.terms);
-  const needsRequester = needsRepeating(change) || withPin === false;
-  if (needsRequester && !transaction.administrators.some((each) => isSameUser(each, requester))) return true;
-  if (!isAction(kind) || kind === 'pin') return false;
-  try {
-    const asRequester = { ...transaction, origin: { ...transaction.origin, who: requester } };
-    return !isFor(change, await ACTIONS[kind].rule(asRequester, { params, body: body as never }));
-  } catch (error) {
-    // An obstacle, such as too few administrators, may pass.
-    if (error instanceof RpcError) return false;
-    throw error;
-  }
 }
