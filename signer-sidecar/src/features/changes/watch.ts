@@ -7,6 +7,7 @@ import { Repeater } from '../../base/repeater.ts';
 import { scrapedGauge } from '../../base/scraped-gauge.ts';
 import { isSame, type Report, withReport, withRotatedKeys } from '../configuration/configuration.ts';
 import { putDeclared, readDeclared } from '../configuration/rows.ts';
+import { readProposerStates } from '../payees/rows.ts';
 import { pinHoldersText } from '../users/people.ts';
 import { isFor, openChange, withdrawWhere } from './changes.ts';
 import { declaredDecision, readVersions } from './decisions.ts';
@@ -121,7 +122,11 @@ export class ChangeWatch {
     const waiting = await waitingChanges(store, organization);
     if (waiting.some(({ kind }) => kind === 'recovery')) await advanceRecoveryTimers(store, organization);
     const members = await readMembers(store, organization, 'administrator');
-    const users = state.status.kind === 'on' && !state.hasProposals ? [] : await readAllUsers(store, organization);
+    const proposers = waiting.filter(({ kind }) => kind === 'payees').map(({ requester }) => requester);
+    const users =
+      state.status.kind === 'unaccepted'
+        ? await readAllUsers(store, organization)
+        : await readProposerStates(store, organization, proposers);
     const inputs = { rules: [state, members, users], waiting: waiting.map(({ id }) => id) };
     const hasSameRules = isDeepStrictEqual(inputs.rules, this.#reconciled?.rules);
     if (hasSameRules && isDeepStrictEqual(inputs.waiting, this.#reconciled?.waiting)) return waiting;

@@ -47,3 +47,16 @@ export async function countRecentEdits(queries: Queries, organization: string, u
   );
   return row!.count;
 }
+
+/** Returns a value that changes when one of these users is disabled, deleted or enrolled again. */
+export async function readProposerStates(
+  queries: Queries,
+  organization: string,
+  users: readonly AuditActor[],
+): Promise<object[]> {
+  if (users.length === 0) return [];
+  return queries.query(
+    'SELECT id, state, changed_at FROM users WHERE organization = $1 AND subject = ANY ($2::text[]) ORDER BY id',
+    [organization, users.map(({ subject }) => subject)],
+  );
+}
