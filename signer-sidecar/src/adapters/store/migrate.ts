@@ -55,6 +55,7 @@ import { sql as carriedTotals } from './migrations/0054-carried-totals.ts';
 import { sql as redeemedCodes } from './migrations/0055-redeemed-codes.ts';
 import { sql as listOrder } from './migrations/0056-list-order.ts';
 import { sql as adminScopes } from './migrations/0057-admin-scopes.ts';
+import { sql as reportRanges } from './migrations/0058-report-ranges.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -125,6 +126,7 @@ const migrations: Migration[] = [
   { version: 55, name: 'redeemed-codes', sql: redeemedCodes },
   { version: 56, name: 'list-order', sql: listOrder },
   { version: 57, name: 'admin-scopes', sql: adminScopes },
+  { version: 58, name: 'report-ranges', sql: reportRanges },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

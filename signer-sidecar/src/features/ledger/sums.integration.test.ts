@@ -8,7 +8,7 @@ import type { Queries, Store } from '../../adapters/store/store.ts';
 import { queryReport } from './queries.ts';
 import { LedgerStore } from './store.ts';
 
-const QUESTIONS = ['accounts', 'nodes', 'rates', 'contracts', 'consensus'];
+const QUESTIONS = ['accounts', 'nodes', 'rates', 'contracts', 'connections', 'consensus'];
 const RANGES = [
   ['-infinity', 'infinity'],
   ['2026-01-31T00:00:00Z', '2026-02-01T00:00:00Z'],
@@ -39,6 +39,20 @@ async function prepare(store: Store): Promise<void> {
     await store.query(definition.replaceAll(/ledger_(\w+_between)/g, 'reference_$1'));
 }
 
+/**
+ * Writes an event every five hours for each of 12 peers from 2 January 2026 on. Each peer has a cycle of its own: it connects,
+ * is present for a while, and is lost. The first events of some are missing, as after the deletion of a month.
+ */
+async function insertPeerEvents(queries: Queries): Promise<void> {
+  await queries.query(
+    `INSERT INTO ledger_events (id, time, event, node, subject, member, detail)
+     SELECT peer || '/' || n, timestamptz '2026-01-02T00:00:00Z' + n * interval '5 hours',
+       CASE (n + peer % 2) % cycle WHEN 0 THEN 'peer_connected' WHEN cycle - 1 THEN 'peer_lost' ELSE 'peer_present' END,
+       'node-' || peer % 3, 'peer-' || peer / 3, 'member-' || peer / 3, jsonb_build_object('address', n, 'direction', 'inbound')
+     FROM generate_series(0, 11) peer, generate_series(0, 170 - 5 * peer) n, LATERAL (SELECT 2 + peer * peer * 2 AS cycle) c`,
+  );
+}
+
 async function summarize(store: Store, hours = Number.POSITIVE_INFINITY): Promise<void> {
   const { sums } = new LedgerStore(store);
   for (let left = hours; left > 0; left -= 1) {
@@ -49,11 +63,13 @@ async function summarize(store: Store, hours = Number.POSITIVE_INFINITY): Promis
 }
 
 async function expectReferenceResults(store: Store, ranges = RANGES): Promise<void> {
+  // In one transaction, both have the same now().
   for (const range of ranges)
-    for (const question of QUESTIONS) {
-      const rows = (prefix: string) => store.query(`SELECT * FROM ${prefix}_${question}_between($1, $2)`, range);
-      expect(await rows('ledger'), `${question} ${range}`).toEqual(await rows('reference'));
-    }
+    for (const question of QUESTIONS)
+      await store.transaction(async (queries) => {
+        const rows = (prefix: string) => queries.query(`SELECT * FROM ${prefix}_${question}_between($1, $2)`, range);
+        expect(await rows('ledger'), `${question} ${range}`).toEqual(await rows('reference'));
+      });
 }
 
 describe('reports on the embedded database', () => {
@@ -75,12 +91,25 @@ describe('reports on the embedded database', () => {
   test('equal the reference reports before, during and after summarizing', async () => {
     await insert(store, 0, 300);
     await insert(store, 350, 600);
+    await insertPeerEvents(store);
     for (const hours of [0, 30, 100]) {
       await summarize(store, hours);
       await expectReferenceResults(store);
     }
     const periods = `SELECT hours, count(*) FROM ledger_periods('-infinity', 'infinity') GROUP BY hours`;
     expect(await store.query(periods)).toEqual([{ hours: 24, count: 4 }]);
+  });
+
+  test('read a few earlier events per peer for the connections of a day, and not all of them', async () => {
+    const counted = `SELECT sum(seq_tup_read + idx_tup_fetch)::int AS rows FROM pg_stat_xact_user_tables WHERE relname = 'ledger_events_2026_01'`;
+    const read = await store.transaction(async (queries) => {
+      const count = async () => (await queries.query<{ rows: number }>(counted))[0]!.rows;
+      const before = await count();
+      await queries.query(`SELECT FROM ledger_connections_between('2026-02-02T00:00:00Z', '2026-02-03T00:00:00Z')`);
+      return (await count()) - before;
+    });
+    // January has over 1,500.
+    expect(read).toBeLessThan(100);
   });
 
   test.each([
