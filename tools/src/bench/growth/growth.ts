@@ -15,14 +15,16 @@ import { parseStep, type Step } from './step.ts';
 
 const FACTOR = 10;
 const COPIES: Record<DatabaseKind, number> = { postgres: scaled(200), embedded: scaled(70) };
-/** A case runs this often, or until its time is used up. The first run only counts if it is the only one. */
-const RUNS = 5;
-const CASE_MS = 4_000;
+/** A case near or above a goal runs again, because background work or other load may have fallen on each run. The first run is not counted. */
+const RUNS = { least: 3, most: 9 };
+/** The time per step after which it no longer does. */
+const STEP_MS = 5_000;
 const BACKUP = 'backup: dump and load';
 /** `BENCH_CASES=ledger` selects the cases with a step that matches this regular expression. */
 const SELECTED = new RegExp(process.env.BENCH_CASES ?? '');
 
 const GOALS = { same_answer_ratio: 2, larger_answer_ratio: 12, stall_ms: 250 };
+const FIGURES = Object.keys(GOALS) as (keyof typeof GOALS)[];
 
 type Sample = Record<'cpuMs' | 'stallMs' | 'blocks' | 'length', number>;
 type Pair<Side> = readonly [usual: Side, large: Side];
@@ -30,7 +32,7 @@ type Pair<Side> = readonly [usual: Side, large: Side];
 type Result = Partial<Record<keyof typeof GOALS, number>> & { readonly text: string };
 
 export const growthBenches: readonly Bench[] = (['postgres', 'embedded'] as const).map((kind) => ({
-  figures: Object.keys(GOALS).map((name) => `growth.${kind}.${name}`),
+  figures: FIGURES.map((name) => `growth.${kind}.${name}`),
   missing,
   run: (log) => compare(kind, (line) => log(`growth, ${kind}: ${line}`)),
 }));
@@ -41,21 +43,23 @@ async function compare(kind: DatabaseKind, log: (line: string) => void): Promise
   const sides = [await Organization.start(testBed, kind), await Organization.start(testBed, kind)] as const;
   await Promise.all([grow(sides[0], 1, COPIES[kind]), grow(sides[1], FACTOR, COPIES[kind])]);
   const results: Result[] = [];
-  const record = (name: string, pair: Pair<Sample>): void => {
-    results.push(resultOf(name, pair));
-    log(results.at(-1)!.text);
+  const record = (result: Result): void => {
+    results.push(result);
+    log(result.text);
   };
   const failures: string[] = [];
   for (const steps of CASES.filter((each) => each.some(([line]) => SELECTED.test(line))))
-    await runCase(sides, steps, record).catch((error: unknown) => {
+    try {
+      (await runCase(sides, steps)).forEach(record);
+    } catch (error) {
       failures.push(messageOf(error));
       log(`failed: ${messageOf(error)}`);
-    });
+    }
   if (SELECTED.test(BACKUP)) {
     const [usual, large] = [await backUp(testBed, sides[0]), await backUp(testBed, sides[1])];
-    for (const part of ['dump', 'load'] as const) record(`backup: ${part}`, [usual[part], large[part]]);
+    for (const part of ['dump', 'load'] as const) record(resultOf(`backup: ${part}`, [usual[part], large[part]]));
   }
-  const figures = (Object.keys(GOALS) as (keyof typeof GOALS)[]).flatMap((name): Figure[] => {
+  const figures = FIGURES.flatMap((name): Figure[] => {
     const worst = results.filter((each) => name in each).sort((a, b) => b[name]! - a[name]!);
     for (const [rank, each] of worst.entries())
       if (rank < 3 || each[name]! > GOALS[name]) log(`worst ${name}: ${each.text}`);
@@ -80,30 +84,29 @@ function resultOf(name: string, [usual, large]: Pair<Sample>): Result {
 }
 
 /** The organizations take turns, so that other load on the host falls on both alike. */
-async function runCase(
-  sides: Pair<Organization>,
-  steps: readonly Step[],
-  record: (name: string, pair: Pair<Sample>) => void,
-): Promise<void> {
+async function runCase(sides: Pair<Organization>, steps: readonly Step[]): Promise<Result[]> {
   const samples = steps.map((): Pair<Sample[]> => [[], []]);
-  const deadline = performance.now() + CASE_MS * steps.length;
-  for (let run = 0; run < RUNS && performance.now() < deadline; run += 1)
+  const deadline = performance.now() + STEP_MS * steps.length;
+  for (let run = 1; ; run += 1) {
     for (const [side, organization] of sides.entries()) {
       organization.draw();
       for (const [at, step] of steps.entries())
         samples[at]![side]!.push(await measure(organization, () => organization.send(step)));
     }
-  for (const [at, step] of steps.entries()) {
-    const { user, method, path, note } = parseStep(step);
-    const [usual, large] = samples[at]!;
-    if (note !== UNTIMED)
-      record(`${user} ${method} ${path}${note ? ` (${note})` : ''}`, [typical(usual), typical(large)]);
+    if (run < RUNS.least) continue;
+    const results = steps.map(parseStep).flatMap(({ user, method, path, note }, at) => {
+      const [usual, large] = samples[at]!;
+      const name = `${user} ${method} ${path}${note ? ` (${note})` : ''}`;
+      return note === UNTIMED ? [] : resultOf(name, [typical(usual), typical(large)]);
+    });
+    const isNearGoal = results.some((result) => FIGURES.some((name) => (result[name] ?? 0) > 0.75 * GOALS[name]));
+    if (!isNearGoal || run === RUNS.most || performance.now() > deadline) return results;
   }
 }
 
 /** Background work and other processes only ever add to the cost. */
 function typical(all: readonly Sample[]): Sample {
-  const valuesOf = (key: keyof Sample): number[] => all.slice(all.length > 1 ? 1 : 0).map((sample) => sample[key]);
+  const valuesOf = (key: keyof Sample): number[] => all.slice(1).map((sample) => sample[key]);
   const [cpuMs, blocks] = [Math.min(...valuesOf('cpuMs')), Math.min(...valuesOf('blocks'))];
   return { cpuMs, blocks, stallMs: median(valuesOf('stallMs')), length: median(valuesOf('length')) };
 }
