@@ -125,8 +125,8 @@ describe.skipIf(postgresBinaries() === undefined)(
           await admins.invite(user, 'administrator'),
           await admins.invite('colleague'),
         ];
-        await admins.changeUser('adele', action, user, { proof: 'none' });
-        if (action === 'disable') await admins.changeUser('adele', 'enable', user, { proof: 'none' });
+        await admins.changeUser('adele', action, user);
+        if (action === 'disable') await admins.changeUser('adele', 'enable', user);
         expect(await reasonOf(admins.enrol('friend', from))).toBe('invitation_invalid');
         expect(await reasonOf(admins.enrol(user, own))).toBe('invitation_invalid');
         expect(await reasonOf(admins.enrol('colleague', unrelated))).toBe(201);
