@@ -9,7 +9,7 @@ import { erc20, type Treasury } from './treasury.ts';
 const STYLES = ['both', 'reference', 'key', 'rpc'] as const;
 
 /** Refusals that end without a change of the request, although they are not marked as retryable. */
-const WAITS = ['account_frozen', 'outcome_unknown'];
+const WAITS = ['account_frozen', 'outcome_unknown', 'reference_conflict'];
 
 /** Each invoice has its own payee, whose transfers show how often it was paid. */
 export interface Invoice {
@@ -47,7 +47,8 @@ export class Payables {
     const reply = await this.#send(invoice, gateway).catch(() => undefined);
     if (reply === undefined) return 'no_response';
     const { reason, retryable } = reply.body.error?.data ?? reply.body;
-    if (reason === undefined || reason === 'reference_conflict') return 'paid';
+    // The holder of a reference may be a lost transaction, whose nonce a filler then takes.
+    if (reason === undefined || reply.body.holder?.outcome === 'moved') return 'paid';
     if (!retryable && !WAITS.includes(reason)) throw new Error(reply.text);
     return reason;
   }
