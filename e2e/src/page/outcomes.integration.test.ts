@@ -77,7 +77,7 @@ describe.skipIf(CHROMIUM === undefined)('outcomes on the page', () => {
     await tab.button('Pay 2 rows').waitFor();
     await signed('adele', '/v1/accounts/default/freeze');
     await tab.pressAndSign('Pay 2 rows');
-    await settles(tab, 'No row was signed', 'frozen');
+    await settles(tab, 'paid nothing', 'frozen');
     await tab.audit('file-refused');
     await tab.press('Back');
     await tab.button('Check file').waitFor();

@@ -258,6 +258,15 @@ describe.skipIf(!postgresBinaries())(`access to payments on ${CHAIN} (Postgres)`
     },
   );
 
+  test('shows an approver who did not vote only the state of a payment whose request loses its terms', async () => {
+    token = tokens.oneVote;
+    const { id, approvalId } = await act('carol', 'approve', await request(62));
+    // Stands in for a private request that was made before recording was turned on.
+    await treasury.store.query("UPDATE approval_requests SET terms = 'temporary' WHERE id = $1", [approvalId]);
+    const shown = await get('dave', `transactions/${id}`);
+    expect([shown.restricted, shown.amount, shown.recipient]).toEqual([true, undefined, undefined]);
+  });
+
   test("finds an approver's request behind more than a page of hidden ones", async () => {
     const id = await request();
     await treasury.store.query(

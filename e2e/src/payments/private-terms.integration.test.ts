@@ -47,7 +47,7 @@ describe(`private terms on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeout: 
 
   const bearer = (user: string) =>
     organization.issuer.token(user, 'rpc://eth_* rpc://eth_signTypedData_v4 signer:admin audit:read', {
-      roles: [user],
+      roles: [user.replace('second ', '')],
     });
   async function call(user: string, path: string, body?: object, key?: string) {
     const headers: Record<string, string> = key === undefined ? {} : { 'idempotency-key': key };
@@ -165,6 +165,9 @@ describe(`private terms on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeout: 
     const closed = await view(id);
     expect(closed).toMatchObject({ state: 'signed', private: true, erased: true, token, transactionId: paid.id });
     expect([closed.amount, closed.recipient, closed.reference]).toEqual([undefined, undefined, 'PAID/a']);
+    const outcome = await call('second approver', `/v1/transactions/${paid.id}`);
+    expect(outcome).toMatchObject({ outcome: 'moved', approvalId: id });
+    expect(JSON.stringify(outcome)).not.toMatch(TERMS);
     const again = await decide(id, 'approve');
     expect([again.id, again.state, again.erased, again.amount]).toEqual([paid.id, 'mined', true, undefined]);
     const repeat = (more = {}) => pay(1, 'PAID/a', { sendReference: true, ...more }, 'once');

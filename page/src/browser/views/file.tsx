@@ -172,7 +172,7 @@ function Confirmation({ name, body, dryRun, accepting, again, refusal, onBack }:
       {!isSent && <RepeatedFile {...dryRun} />}
       {!isSent && error !== undefined && (
         <Notice tone="note" title="The file was refused">
-          No row was signed.
+          This attempt paid nothing.
         </Notice>
       )}
       {result && <FileResult {...result} />}
