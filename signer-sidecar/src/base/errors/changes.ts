@@ -2,6 +2,7 @@
 import type { ChangeView } from '@quorum-operator/common/contracts/changes.ts';
 import type { FileProblem } from '@quorum-operator/common/contracts/payment-file.ts';
 import { conflict, failed, forbidden, invalid } from './kinds.ts';
+import { listedErrors } from './listed.ts';
 import type { RpcError } from './rpc-error.ts';
 
 const LIST = 'kubectl quorum signer changes';
@@ -45,13 +46,15 @@ export const selfServiceOff = (): RpcError =>
 export const mayNotPropose = (): RpcError =>
   forbidden('not_a_payer', 'no policy lets you use an account', 'Ask a user who may pay to propose the payee.');
 
-export const payeesRefused = (errors: readonly FileProblem[]): RpcError =>
-  failed(
+export function payeesRefused(errors: readonly FileProblem[]): RpcError {
+  const [count, listed] = listedErrors(errors);
+  return failed(
     'payees_refused',
-    `the payees have ${errors.length === 1 ? 'an error' : `${errors.length} errors`}; nothing was proposed`,
+    `the payees have ${count}; nothing was proposed`,
     'Resolve the errors, and try again.',
-    { errors },
+    listed,
   );
+}
 
 export const payeeConflict = (field: string): RpcError =>
   invalid(
