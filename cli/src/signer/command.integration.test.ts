@@ -137,7 +137,7 @@ describe('the user lifecycle', () => {
     expect((await as('admin', 'disable', 'alice')).stdout).toMatch(/^alice .*disabled/);
     const refused = await as('alice', 'session', ...password('alice'));
     expect(refused).toMatchObject({ code: 1, stdout: '' });
-    expect(refused.stderr).toMatch(/\(401\).*password.*disabled/);
+    expect(refused.stderr).toMatch(/\(401\).*this user is disabled/);
     expect((await as('admin', 'enable', 'alice', ...password('admin'))).code).toBe(0);
     expect((await as('alice', 'session', ...password('alice'), '-o', 'json')).stdout).toContain('"secret"');
     file('alice.next', 'other words of alice\n');
