@@ -137,7 +137,7 @@ describe.each(['embedded', ...(postgresBinaries() === undefined ? [] : ['postgre
     ];
     await one.users.setState(requester('admin'), id, 'disable', false);
     refusals.push(await outcome(two.users.enrol(requester('flo'), code, RIGHT)));
-    expect(refusals).toEqual(Array(4).fill('invitation_invalid'));
+    expect(refusals).toEqual([...Array(3).fill('invitation_invalid'), 'user_disabled']);
   });
 
   it('accepts a repeated password change', async () => {
