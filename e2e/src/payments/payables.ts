@@ -114,7 +114,9 @@ export class Payables {
     await until(async () => (await this.administer(path)).pending === 0);
     for (let query: string | undefined = ''; query !== undefined; ) {
       const { transactions, next } = await this.administer(path + query);
-      for (const { recipient } of transactions) this.reconciled.add(recipient);
+      // The list also has the missing payments of earlier seeds, which use the same payees.
+      for (const { token, recipient } of transactions)
+        if (token === this.#token.toLowerCase()) this.reconciled.add(recipient);
       query = next === undefined ? undefined : `?block=${next}`;
     }
     await this.administer('/default/unfreeze', {});
