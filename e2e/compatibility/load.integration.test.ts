@@ -7,6 +7,9 @@ import { DATABASE_FILE } from '@quorum-operator/common/contracts/signer-database
 import type { TokenFile, TokenRecord } from '@quorum-operator/common/contracts/token-file.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
+import { LIST_INDEXES } from '@quorum-operator/signer-sidecar/adapters/store/list-indexes.ts';
+import { missingIndexes } from '@quorum-operator/signer-sidecar/adapters/store/migrate.ts';
 import { openStore } from '@quorum-operator/signer-sidecar/adapters/store/open.ts';
 import type { Store } from '@quorum-operator/signer-sidecar/adapters/store/store.ts';
 import { expireApprovals } from '@quorum-operator/signer-sidecar/features/approvals/rows.ts';
@@ -47,6 +50,8 @@ async function contentOf(store: Store): Promise<Record<string, string[]>> {
   const list = async (sql: string) => (await store.query<{ name: string }>(sql)).map(({ name }) => name).sort();
   try {
     await store.whenReady();
+    // Postgres builds these in the background.
+    await until(async () => (await missingIndexes(store, LIST_INDEXES)).length === 0);
     const content: Record<string, string[]> = {
       indexes: await list(
         "SELECT indexname AS name FROM pg_indexes WHERE schemaname = 'public' AND tablename !~ '^ledger_'",
