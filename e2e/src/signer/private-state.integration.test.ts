@@ -174,6 +174,9 @@ for (const [name, program] of [
       await expect.poll(() => ledgerRow(failed), pollOptions).toEqual(right);
       // The first line has status null if the party was slow to import the block.
       expect(ledgerLines(failed).map(({ status }) => status)).toBeOneOf([[0], [null, 0]]);
+      // The first check inserts its cursor last, which would undo the deletion below.
+      const cursors = () => organization.store.query('SELECT FROM ledger_private_outcomes');
+      await expect.poll(cursors, pollOptions).toHaveLength(1);
       await organization.store.query(
         `WITH wrong AS (UPDATE ledger_transactions SET status = 1, contract = $2 WHERE hash = $1 RETURNING block),
            forgotten AS (DELETE FROM ledger_private_outcomes)
