@@ -126,6 +126,8 @@ export class TestChain {
       ...(more.includes('--no-mining') ? [] : ['--block-time', '1']),
       '--hardfork',
       hardfork,
+      // Its default of 2 MB is below GoQuorum's.
+      '--no-request-size-limit',
     ];
     const free = ['--gas-price', '0', ...(hardfork === 'london' ? ['--block-base-fee-per-gas', '0'] : [])];
     const process = spawn(anvilBinary(), [...flags, ...free, ...more], { stdio: ['ignore', 'pipe', 'ignore'] });
