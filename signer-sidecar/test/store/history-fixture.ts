@@ -81,13 +81,10 @@ export async function storeHistory(store: Queries, from: number, to: number): Pr
 }
 
 interface Explained {
-  'QUERY PLAN': [{ Plan: { 'Shared Hit Blocks': number; 'Shared Read Blocks': number }; JIT?: object }];
+  'QUERY PLAN': [{ Plan: { 'Shared Hit Blocks': number; 'Shared Read Blocks': number } }];
 }
 
-/**
- * Returns the number of blocks that the statements of `read` use. Each statement runs twice.
- * @throws Error if Postgres compiles a statement
- */
+/** Returns the number of blocks that the statements of `read` use. Each statement runs twice. */
 export async function blocksOf(store: Store, read: (store: Store) => Promise<unknown>): Promise<number> {
   let blocks = 0;
   const counting = (queries: Queries): Queries => ({
@@ -98,8 +95,7 @@ export async function blocksOf(store: Store, read: (store: Store) => Promise<unk
         `EXPLAIN (ANALYZE, BUFFERS, TIMING OFF, FORMAT JSON) ${sql}`,
         parameters,
       );
-      const [{ Plan, JIT }] = explained!['QUERY PLAN'];
-      if (JIT !== undefined) throw new Error(`Postgres compiles ${sql}`);
+      const [{ Plan }] = explained!['QUERY PLAN'];
       blocks += Plan['Shared Hit Blocks'] + Plan['Shared Read Blocks'];
       return rows;
     },

@@ -117,9 +117,9 @@ describe.skipIf(!hasPgBouncer()).each(['session', 'transaction'])('through PgBou
 
   test('timeouts apply to transactions and single statements without leaking into server sessions', async () => {
     const store = await ready(bouncer.config);
-    const settings = `SELECT current_setting('statement_timeout') AS statement,
+    const settings = `SELECT current_setting('statement_timeout') AS statement, current_setting('jit') AS jit,
       current_setting('idle_in_transaction_session_timeout') AS idle`;
-    const inForce = [{ statement: '15s', idle: '15s' }];
+    const inForce = [{ statement: '15s', jit: 'off', idle: '15s' }];
     expect(await store.query(settings)).toEqual(inForce);
     expect(await store.transaction(({ query }) => query(settings))).toEqual(inForce);
     expect(await store.transaction(({ apart }) => apart.query(settings))).toEqual(inForce);

@@ -59,11 +59,10 @@ const GROWTH = 4;
 /** Reading an entry costs about an eighth of examining its row. */
 const ENTRIES_PER_ROW = 8;
 
-/** Leaves one plan to each part: its own index. The cost of a disabled plan would start the JIT compiler and workers. */
+/** Leaves one plan to each part: its own index. The cost of a disabled plan would start parallel workers. */
 const SETTINGS = Object.entries({
   enable_seqscan: 'off',
   enable_sort: 'off',
-  jit: 'off',
   max_parallel_workers_per_gather: 0,
 })
   .map(([name, value]) => `set_config('${name}', '${value}', true)`)

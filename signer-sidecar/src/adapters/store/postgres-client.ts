@@ -56,15 +56,18 @@ export class PostgresClient extends pg.Client {
     });
   }
 
-  /** Applies the timeouts, and detects a pooler by its process ID, which differs from the backend's. */
+  /**
+   * Applies the timeouts, and detects a pooler by its process ID, which differs from the backend's. Turns JIT off,
+   * because the planner overestimates lookups in large tables, and would compile a query for longer than it runs.
+   */
   async setUp(timeouts: Timeouts): Promise<void> {
     const [row] = await this.run<{ pid: number; server: string; name: string }>({
       text: `SELECT pg_backend_pid() AS pid, ${SERVER} AS server, current_setting('application_name') AS name`,
     });
     this.keepsName = row!.name.startsWith(this.#name);
     this.pooled = row!.pid !== (this as unknown as { processID: number }).processID;
-    const settings = Object.entries(timeouts).map(
-      ([name, ms]) => `SET ${this.pooled ? 'LOCAL' : 'SESSION'} ${name} = ${Math.round(ms)}`,
+    const settings = ['jit = off', ...Object.entries(timeouts).map(([name, ms]) => `${name} = ${Math.round(ms)}`)].map(
+      (setting) => `SET ${this.pooled ? 'LOCAL' : 'SESSION'} ${setting}`,
     );
     if (this.pooled) {
       this.#begin = ['BEGIN', ...settings].join('; ');

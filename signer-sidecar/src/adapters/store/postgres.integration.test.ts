@@ -47,6 +47,10 @@ async function wasReadyDuring(checks: number, checked: () => Promise<number>): P
   return wasReady;
 }
 
+test('turns JIT off on a server that has it on', async () => {
+  expect([await server.sql('SHOW jit'), await store.query('SHOW jit')]).toEqual([[{ jit: 'on' }], [{ jit: 'off' }]]);
+});
+
 test('a read-only database is not ready until it accepts writes again', async () => {
   const setReadOnly = async (value: string) => {
     await store.query(`ALTER SYSTEM SET default_transaction_read_only = ${value}`);

@@ -1,6 +1,6 @@
 /** SQL for the rows of a payment file that waits for approval. */
 import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.ts';
-import type { Queries, Store } from '../../adapters/store/store.ts';
+import type { Queries } from '../../adapters/store/store.ts';
 import { throwDatabaseError } from '../../base/errors.ts';
 import { inLineage } from '../accounts/lineages.ts';
 import type { Counts, FileRow } from '../payments/file.ts';
@@ -14,17 +14,6 @@ const KEY = `CASE WHEN ${IS_UNUSUAL} THEN reference_key(reference) ELSE referenc
 /** SQL: a table `wanted` of the references in the JSON array $1, each as `given` and with its `key`. */
 export const WANTED: string = `(SELECT reference AS given, ${KEY} AS key
   FROM json_array_elements_text($1::json) AS reference OFFSET 0) AS wanted`;
-
-/** The planner expects thousands of rows from each lookup of a reference, and would spend a second on compiling the query. */
-export async function withoutJit<Row extends object>(
-  queries: Queries | Store,
-  sql: string,
-  parameters: unknown[],
-): Promise<Row[]> {
-  if ('transaction' in queries) return queries.transaction((own) => withoutJit(own, sql, parameters));
-  await queries.query('SET LOCAL jit = off');
-  return queries.query<Row>(sql, parameters);
-}
 
 export async function insertFile(
   queries: Queries,
@@ -119,8 +108,7 @@ export interface RowPayment extends Pick<FileRow, 'line' | 'token' | 'reference'
 
 /** Returns the transaction of each signed row. A row has several only if a node refused the earlier ones. */
 export async function paymentsOfRequest(queries: Queries, id: string): Promise<RowPayment[]> {
-  const rows = await withoutJit<Omit<RowPayment, 'amount'> & { amount: string | null }>(
-    queries,
+  const rows = await queries.query<Omit<RowPayment, 'amount'> & { amount: string | null }>(
     `SELECT line, r.token, r.amount::text, r.reference, found.* FROM approval_rows r, LATERAL (
        SELECT t.id AS "transactionId", CASE WHEN t.status <> 'mined' THEN CASE WHEN ${mayBeMined()} THEN 'sent' ELSE 'unpaid' END
          WHEN (SELECT state FROM announced_states WHERE subject = t.id) = t.reopenings || '/moved' THEN 'paid' ELSE 'mined' END AS state

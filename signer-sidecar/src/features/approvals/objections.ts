@@ -6,7 +6,6 @@ import type { Warning } from '../payments/warnings.ts';
 import { namedText, reasonText, timeText } from '../users/people.ts';
 import type { AnyApproval } from './approval.ts';
 import type { ApprovalContext } from './context.ts';
-import { withoutJit } from './file-rows.ts';
 
 const MAX_PER_USER = 3;
 const RECIPIENT_DAYS = 90;
@@ -56,7 +55,7 @@ function rejectionsOf(queries: Queries, { id, kind }: AnyApproval): Promise<Reje
        FROM (SELECT approval_id AS id, max(rejected_at) AS rejected_at, min(line) AS line FROM matches GROUP BY approval_id) AS m
          JOIN approval_requests USING (id)) AS found
      WHERE n <= ${MAX_PER_USER} ORDER BY at DESC`;
-  return kind === 'file' ? withoutJit(queries, sql, [id]) : queries.query(sql, [id]);
+  return queries.query(sql, [id]);
 }
 
 export async function objectionsTo(

@@ -2,7 +2,7 @@
 import { IS_UNUSUAL } from '../../adapters/store/migrations/0024-payment-record.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { inLineage } from '../accounts/lineages.ts';
-import { pendingRows, WANTED, withoutJit } from '../approvals/file-rows.ts';
+import { pendingRows, WANTED } from '../approvals/file-rows.ts';
 import { IS_PENDING } from '../approvals/rows.ts';
 import type { FileRow } from '../payments/file.ts';
 import { IS_UNPAID } from '../payments/outcome-rows.ts';
@@ -35,8 +35,7 @@ export async function attemptsOf(
   address: string,
   rows: readonly FileRow[],
 ): Promise<Map<string, Attempt>> {
-  const found = await withoutJit<Attempt & { given: string }>(
-    queries,
+  const found = await queries.query<Attempt & { given: string }>(
     `SELECT given, t.* FROM ${WANTED}, ${matching('payments')} AS p, LATERAL (
        SELECT t.id, ${holdsReference('$2', 'NULL')} AS holds,
          round(date_part('epoch', coalesce(t.cancelled_at, t.created_at)) * 1e6) AS at
@@ -53,8 +52,7 @@ export async function requestsOf(
   address: string,
   rows: readonly FileRow[],
 ): Promise<Map<string, string>> {
-  const single = await withoutJit<{ given: string; id: string }>(
-    queries,
+  const single = await queries.query<{ given: string; id: string }>(
     `SELECT given, a.id FROM ${WANTED}, ${matching('approval_requests')} AS a WHERE ${inLineage('a.address', '$2')} AND ${IS_PENDING}`,
     [JSON.stringify(referencesOf(rows)), address],
   );
