@@ -3,7 +3,7 @@ import type { Policy } from '../api/policies.ts';
 import type { PolicyToken } from '../api/policy-tokens.ts';
 import { sortedJson } from '../base/canonical-json.ts';
 import { keccak256 } from '../ethereum/keccak.ts';
-import { canonicalPolicies, PoliciesInvalidError, type PolicySettings, policiesHash } from './document.ts';
+import { canonicalPolicies, PoliciesInvalidError, type PolicySettings } from './document.ts';
 import { localTime, minutes, type Window } from './local-time.ts';
 import { type PayeeBook, payeeBook, withAddresses } from './payees.ts';
 import type { MistakenRecipient } from './recipients.ts';
@@ -83,7 +83,7 @@ export function compilePolicies(list: readonly Policy[], settings: PolicySetting
   const declared = list.flatMap(({ selectors = [] }) => selectors.filter((text) => !text.startsWith('0x')));
   const signatures = new Map(declared.map((text) => [selectorOf(text), text]));
   return {
-    hash: policiesHash(list, settings),
+    hash: hash('sha256', document),
     document,
     policies,
     settings,

@@ -95,10 +95,14 @@ export const recipientsOf = ({
 /** Replaces the payees' names in `recipients` and `spenders` with addresses, which gateways of every release can read. An unknown name stays. */
 export function withAddresses(list: readonly Policy[], payees: readonly Payee[] | undefined): readonly Policy[] {
   if (payees === undefined) return list;
-  const book = payeeBook(payees);
+  let book: PayeeBook | undefined;
+  const addressOf = (name: string): string => {
+    book ??= payeeBook(payees);
+    return payeeAddress(book, name) ?? name;
+  };
   const resolved = <Rules extends { recipients?: string[] | undefined }>(rules: Rules): Rules => ({
     ...rules,
-    recipients: rules.recipients && [...new Set(rules.recipients.map((each) => payeeAddress(book, each) ?? each))],
+    recipients: rules.recipients && [...new Set(rules.recipients.map(addressOf))],
   });
   return list.map((policy) => ({
     ...policy,

@@ -9,6 +9,8 @@ export interface ApprovalPage {
   readonly addresses: readonly string[];
   /** Absent for all requests. */
   readonly viewer: Participant | undefined;
+  /** Selects at least the requests that the viewer's roles may decide, and none of the viewer's own. */
+  readonly onlyToDecide?: boolean;
   readonly state: ApprovalState | undefined;
   readonly kind: (typeof APPROVAL_KINDS)[number];
   readonly before: string | undefined;
@@ -71,13 +73,14 @@ export async function listApprovals(
   return rows.map(approvalOf);
 }
 
-function sourcesOf({ viewer, state, kind }: ApprovalPage, decided: DecidedClasses): Source[] {
+function sourcesOf({ viewer, onlyToDecide, state, kind }: ApprovalPage, decided: DecidedClasses): Source[] {
   const sources: Source[] = [[{ index: INDEXES.approvals_by_kind, keys: KINDS[kind] }]];
   if (viewer !== undefined) {
     const mayBePending = decided.whilePending.length > 0 && (state ?? 'pending') === 'pending';
+    const subjects = onlyToDecide ? [] : [viewer.subject];
     sources.push([
-      { index: INDEXES.approvals_by_requester, keys: [viewer.subject] },
-      { index: INDEXES.votes_by_user, keys: [viewer.subject] },
+      { index: INDEXES.approvals_by_requester, keys: subjects },
+      { index: INDEXES.votes_by_user, keys: subjects },
       { index: INDEXES.approvals_by_class, keys: decided.always },
       ...(mayBePending ? PENDING : []),
     ]);
@@ -92,7 +95,7 @@ function sourcesOf({ viewer, state, kind }: ApprovalPage, decided: DecidedClasse
 }
 
 function conditionOf(
-  { addresses, viewer, state, kind, before }: ApprovalPage,
+  { addresses, viewer, onlyToDecide, state, kind, before }: ApprovalPage,
   decided: DecidedClasses,
   bind: Bind,
 ): string {
@@ -106,6 +109,7 @@ function conditionOf(
     const inClasses = (ids: readonly string[]): string => `${APPROVAL_CLASS} = ANY (${bind(ids)}::text[])`;
     conditions.push(`(${isViewer} OR ${inClasses(decided.always)} OR (${MAY_BE_PENDING} AND ${inClasses(decided.whilePending)})
       OR EXISTS (SELECT FROM approval_votes WHERE approval_id = a.id AND ${isViewer} OFFSET 0))`);
+    if (onlyToDecide) conditions.push(`NOT (${isViewer})`);
   }
   return conditions.join(' AND ');
 }

@@ -125,6 +125,7 @@ export function approvalRoutes(context: ApprovalContext, approveFile: ApproveFil
         const page = {
           addresses,
           viewer,
+          onlyToDecide: true,
           state: 'pending',
           kind: 'any',
           before: undefined,

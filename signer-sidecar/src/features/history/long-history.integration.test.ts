@@ -16,7 +16,7 @@ import {
   erasePrivateTerms,
   withdrawApprovalsOf,
 } from '../approvals/rows.ts';
-import { mayView, visibleApprovals } from '../approvals/state.ts';
+import { mayView, visibleApprovals, waitsFor } from '../approvals/state.ts';
 import { firstNonces } from '../nonces/failover-rows.ts';
 import { areNewReferences } from '../nonces/new-references.ts';
 import { countKnown, missingNonces, nonceAfterUsed } from '../nonces/rows.ts';
@@ -53,7 +53,7 @@ const paymentsPage = (store: Store, name: string, page: { limit: number; before?
   const { owner, ...filters } = PAYMENT_FILTERS[name]!;
   return listTransactions(store, owner ? { issuer: 'idp', subject: owner } : undefined, { ...filters, ...page });
 };
-const approvalsPage = (store: Store, name: string, page: { limit: number; before?: string | undefined }) =>
+const approvalsPage = (store: Store, name: string, page: Parameters<typeof approvalPage>[0]) =>
   visibleApprovals(approvalContext(store), approvalPage({ ...APPROVAL_FILTERS[name], ...page }));
 
 const pages = (list: 'transaction' | 'request', names: object, read: typeof paymentsPage | typeof approvalsPage) =>
@@ -229,6 +229,22 @@ describe('Postgres', () => {
       const limit = Math.max(Math.ceil(expected.length / 5), 2);
       expect(await allPages((before) => approvalsPage(store, name, { limit, before })), name).toEqual(expected);
     }
+  });
+
+  test("the count of waiting requests reads all that wait for a viewer, and none of the viewer's own", async () => {
+    const page = { state: 'pending', kind: 'any', limit: USUAL } as const;
+    const counts = { waiting: 0, own: 0 };
+    for (const [name, { viewer }] of Object.entries(APPROVAL_FILTERS)) {
+      if (viewer === undefined) continue;
+      const visible = await approvalsPage(store, name, page);
+      const read = await approvalsPage(store, name, { ...page, onlyToDecide: true });
+      const waiting = (requests: typeof read) => requests.filter((each) => waitsFor(each, viewer)).map(({ id }) => id);
+      const own = (requests: typeof read) => requests.filter(({ requester }) => requester.subject === viewer.subject);
+      expect([waiting(read), own(read)], name).toEqual([waiting(visible), []]);
+      counts.waiting += waiting(visible).length;
+      counts.own += own(visible).length;
+    }
+    expect(Math.min(counts.waiting, counts.own)).toBeGreaterThan(0);
   });
 
   test('no read costs more than twice as much after ten times the history', async () => {
