@@ -22,6 +22,8 @@ function outcomeOf({ status, body, text }: Reply): string {
   // A node's own error has no reason.
   const { reason = error && 'node', action = error?.message } = error ? (error.data ?? {}) : (body ?? {});
   if (status >= 500 || reason === 'internal' || !reason || !action) return `unclear: ${status} ${text.slice(0, 300)}`;
+  // anvil's errors quote the whole input.
+  if (reason === 'node' && CHAIN === 'anvil') return reason;
   return text.length > MAX_REFUSAL_LENGTH ? `unclear: ${reason} in ${text.length} characters` : reason;
 }
 

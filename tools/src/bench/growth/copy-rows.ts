@@ -18,6 +18,9 @@ const OWNERS = ['transaction_id', 'approval_id', 'id', 'user_id', 'subject'];
 /** Their rows are work that is still to be done. */
 const QUEUES = ['event_checks', 'event_outbox'];
 
+/** The lock of `publish_events`. Without it, the gateway could take the positions of the copied events. */
+const EVENTS_LOCK = 7_202_632;
+
 const TABLES = `SELECT relname AS table, json_object_agg(attname, atttypid::regtype::text) AS types
   FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
   WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition GROUP BY 1`;
@@ -43,7 +46,7 @@ export async function copyRows(
     const conditions = [owner && isSelected(owner), where[table]].filter(Boolean);
     if (conditions.length === 0) continue;
     // The copies of what triggers wrote are inserted too, so the triggers are off. The oldest row is stored first.
-    await store.query(`DO $$ BEGIN SET LOCAL session_replication_role = replica;
+    await store.query(`DO $$ BEGIN SET LOCAL session_replication_role = replica; PERFORM pg_advisory_xact_lock(${EVENTS_LOCK});
       INSERT INTO ${table} (${Object.keys(types).map((column) => `"${column}"`)}) SELECT ${Object.entries(types).map(copyOf)}
       FROM ${table}, generate_series(1, ${Math.ceil(count)}) AS age WHERE ${conditions.join(' AND ')} ORDER BY age DESC; END $$`);
   }
