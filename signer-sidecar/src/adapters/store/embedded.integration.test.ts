@@ -55,3 +55,15 @@ test('recycles its write-ahead log while it runs', async () => {
   // Without checkpoints there are 13 segments of 16 MiB.
   expect(readdirSync(join(directory, 'pg_wal')).filter((name) => /^[0-9A-F]{24}$/.test(name)).length).toBeLessThan(9);
 });
+
+test('yields to the event loop between concurrent queries, also after one has failed', async () => {
+  const store = new EmbeddedStore('memory://', pino({ level: 'silent' }), { migrates: false });
+  onTestFinished(() => store.close());
+  await store.whenReady();
+  const order: string[] = [];
+  const slow = (name: string) => store.query('SELECT pg_sleep(0.03)').then(() => order.push(name));
+  const all = Promise.all([slow('first'), store.query('SELECT 1 / 0').catch(() => undefined), slow('last')]);
+  setImmediate(() => order.push('other request'));
+  await all;
+  expect(order).toEqual(['first', 'other request', 'last']);
+});

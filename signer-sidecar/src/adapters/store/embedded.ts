@@ -18,6 +18,7 @@ export class EmbeddedStore implements Driver {
   readonly #walCheck: NodeJS.Timeout;
   readonly #statistics = new TableStatistics(this);
   #database: PGlite | undefined;
+  #lastQuery: Promise<unknown> = Promise.resolve();
   #lastError: string | undefined = 'the embedded database is being opened';
 
   /** @param directory folder of the files, or `memory://` */
@@ -64,7 +65,10 @@ export class EmbeddedStore implements Driver {
   }
 
   async query<Row extends object>(sql: string, parameters: unknown[] = []): Promise<Row[]> {
-    return run(() => this.#use().query<Row>(sql, parameters));
+    // In PGlite's own queue, concurrent queries would all run in one turn of the event loop.
+    const rows = this.#lastQuery.then(() => run(() => this.#use().query<Row>(sql, parameters)));
+    this.#lastQuery = Promise.allSettled([rows]).then(() => undefined);
+    return rows;
   }
 
   async transaction<T>(work: (queries: Transaction) => Promise<T>): Promise<T> {
