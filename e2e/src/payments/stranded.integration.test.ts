@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorum-operator/common/test/until.ts';
+import { Upstream } from '@quorum-operator/signer-sidecar/adapters/geth/upstream.ts';
 import { post, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { decodeRlp, toQuantity, Wallet } from 'ethers';
@@ -164,7 +165,10 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries())(
       await sleep(11_000);
       const hashes = [];
       while (hashes.length < 300) hashes.push(await send());
-      expect(await nonce('pending')).toBe(65);
+      // The gateway's pending nonce counts the held transactions too.
+      const node = new Upstream(organization.nodeUrl('member'));
+      const atNode = await node.call('eth_getTransactionCount', [from, 'pending']).finally(() => node.close());
+      expect([Number(atNode), await nonce('pending')]).toEqual([65, 301]);
       await organization.startNode('validator');
       await until(async () => (await nonce('latest')) === 301, 'the last nonce', 180_000, 500);
       for (const hash of hashes) expect(await call('eth_getTransactionReceipt', hash)).toMatchObject({ status: '0x1' });
