@@ -307,6 +307,8 @@ describe.skipIf(!runsClosingCheck())('the runbooks (QUORUM_NIGHTLY=1, GOQUORUM_B
     await expect.poll(() => field(signer, '.status.database.state'), POLL).toBe('Serving');
     expect(await field(signer, '.status.database.id')).not.toBe(id);
     await expect.poll(() => field(signer, '.status.accounts[0].frozenSince'), POLL).toMatch(/^\d{4}-/);
+    // Enrolling a new user also creates the first administrator again.
+    await enrolUsers(cluster, images, issuer, MEMBER, ['newcomer']);
     await administer('unfreeze default');
     expect(
       await sendTransactions(cluster, images, issuer, [{ user: 'newcomer', node: MEMBER, count: 1 }]),
