@@ -158,7 +158,7 @@ export async function startGateway(
       registry: metrics.registry,
     });
   const announcer = nodes.own && new Announcer(own, metrics.registry, log);
-  announcer?.start();
+  announcer?.start(overrides.pollMs);
   const moduleLogs = limitModuleLogs(config.signer?.writablePaths ?? [], log);
   const { externalPorts } = gateway;
   log.info({ ports, externalPorts, node: config.node, signer: config.signer?.name }, 'gateway listening');

@@ -40,9 +40,9 @@ export class Announcer {
     });
   }
 
-  start(): void {
+  start(pollMs = POLL_MS): void {
     const poll = () => this.#poll().catch((err: unknown) => this.#log.debug({ err }, 'failed to check the pool'));
-    this.#repeater.start(poll, POLL_MS);
+    this.#repeater.start(poll, pollMs);
   }
 
   stop(): Promise<void> {

@@ -28,8 +28,10 @@ import {
   testConfig,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { defaultRepair } from '../../features/repair/repair.ts';
 import { type RunningGateway, startGateway } from '../../programs/gateway.ts';
 
+const HOUR_MS = 3_600_000;
 const log = pino({ level: 'silent' });
 const hsm = new MemoryHsm(4711);
 
@@ -94,8 +96,9 @@ async function open(changes: Partial<GatewayConfigInput> = {}, signing = true): 
     ...(signing ? { signer } : {}),
     ...changes,
   });
-  // Disable the gateway's own polling, which would show up in the recorded calls.
-  return startGateway(config, log, { hsm, store, tlsPollMs: 100, pollMs: 3_600_000, ledger: false });
+  // The gateway's own polling would show up in the recorded calls, so each loop runs only once.
+  const repair = { ...defaultRepair, intervalMs: HOUR_MS };
+  return startGateway(config, log, { hsm, store, tlsPollMs: 100, pollMs: HOUR_MS, repair, ledger: false });
 }
 
 /** Counts signatures, excluding those of timer-driven audit checkpoints. */
@@ -122,8 +125,8 @@ beforeAll(async () => {
       (await send(rpc('eth_sign', [hsm.account.address, '0x00']), { token: await token('a', 'rpc://eth_sign') }))
         .status === 200,
   );
-  // The first comparison with the chain would show up in the recorded calls.
-  await until(async () => (await store.query('SELECT FROM nonces WHERE compared IS NOT NULL')).length > 0);
+  // The repair loop sets this gauge at the end of its only pass.
+  await until(async () => /^quorum_signer_nonce_gap\{/m.test(await gateway.metrics.registry.metrics()));
 });
 afterAll(async () => {
   await gateway.stop();
@@ -160,8 +163,7 @@ describe('authentication and authorization', () => {
     const reply = await send(rpc('eth_blockNumber'), { token: await make() });
     expect(reply.status).toBe(401);
     expect(reply.body.error.code).toBe(-32001);
-    // The first turn of the repair loop may still be reading the account's nonce.
-    expect(node.calls.filter(({ method }) => method !== 'eth_getTransactionCount')).toEqual([]);
+    expect(node.calls).toEqual([]);
   });
 
   test('returns 403 and names the missing scope', async () => {
