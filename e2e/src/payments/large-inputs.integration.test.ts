@@ -6,12 +6,15 @@ import { BlockProbe } from '@quorum-operator/tools/bench/large-inputs/block-prob
 import type { LargeInput } from '@quorum-operator/tools/bench/large-inputs/input.ts';
 import { largeInputs } from '@quorum-operator/tools/bench/large-inputs/inputs.ts';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { declareTargets, type Targets } from './large-input-targets.ts';
 import { CHAIN, Treasury } from './treasury.ts';
 
 const IS_NIGHTLY = process.env.QUORUM_NIGHTLY === '1';
 const SEEDS =
   process.env.QUORUM_SEEDS?.split(',').map(Number) ?? (IS_NIGHTLY ? [0, 1, 2].map(() => randomInt(1e6)) : [1]);
-const SCOPES = 'rpc://*_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4 signer:admin ledger:admin';
+const SCOPES =
+  'rpc://*_* rpc://eth_sign rpc://personal_sign rpc://eth_signTypedData_v4 signer:admin ledger:admin reports:sign';
+const UNREACHED_OR_UNCLEAR = /^(unclear|missing_scope|not_found|account_frozen)/;
 const MAX_BODY_BYTES = 5 * 2 ** 20;
 const MAX_REFUSAL_LENGTH = 100_000;
 
@@ -27,9 +30,10 @@ function outcomeOf({ status, body, text }: Reply): string {
   return text.length > MAX_REFUSAL_LENGTH ? `unclear: ${reason} in ${text.length} characters` : reason;
 }
 
-async function start(probe: BlockProbe): Promise<{ treasury: Treasury; token: string }> {
+async function start(probe: BlockProbe): Promise<{ treasury: Treasury; token: string; targets: Targets }> {
   const treasury = new Treasury();
   treasury.spawns = true;
+  treasury.signsReports = true;
   vi.stubEnv('BENCH_NODE_FLAGS', [process.env.BENCH_NODE_FLAGS, ...probe.nodeFlags].join(' '));
   onTestFinished(async () => {
     vi.unstubAllEnvs();
@@ -38,19 +42,17 @@ async function start(probe: BlockProbe): Promise<{ treasury: Treasury; token: st
   }, 60_000);
   await treasury.start();
   const [token] = (await treasury.newTokens(1, 10n ** 30n)) as [string];
-  const methods = ['eth_sendTransaction', 'eth_signTransaction', 'eth_sign', 'eth_signTypedData_v4'] as const;
-  const all = { name: 'all', users: [{ subject: 'adele' }], methods: [...methods], contractCreation: true };
-  await treasury.declare([all], { selfServicePayees: true });
-  return { treasury, token };
+  return { treasury, token, targets: await declareTargets(treasury, token) };
 }
 
-async function send(treasury: Treasury, { path, body }: LargeInput): Promise<string> {
+async function send(treasury: Treasury, path: string, { body }: LargeInput): Promise<string> {
   const text = JSON.stringify(body());
+  const user = path.endsWith('/withdraw') ? 'alice' : 'adele';
   try {
-    return outcomeOf(await treasury.call('adele', path, text, { scopes: SCOPES }));
+    return outcomeOf(await treasury.call(user, path, text, { scopes: SCOPES, roles: ['approver'] }));
   } catch (error) {
-    // The gateway closes the connection if it refuses a large body unread. These gateways have no key for reports.
-    const isUnread = Buffer.byteLength(text) > MAX_BODY_BYTES || path === '/v1/reports/sign';
+    // The gateway closes the connection if it refuses a large body unread.
+    const isUnread = Buffer.byteLength(text) > MAX_BODY_BYTES;
     const isCut = /EPIPE|ECONNRESET/.test(String((error as { code?: string }).code));
     return isUnread && isCut ? 'unread' : `unclear: ${String(error).slice(0, 300)}`;
   }
@@ -61,17 +63,19 @@ test.skipIf(!postgresBinaries()).each(SEEDS)(
   { timeout: 900_000 },
   async (seed) => {
     const probe = new BlockProbe();
-    const { treasury, token } = await start(probe);
+    const { treasury, token, targets } = await start(probe);
     const faults: string[] = [];
     const blocks: { ms: number; name: string }[] = [];
-    probe.longest();
     for (const input of largeInputs({ account: treasury.account, token }, seed, IS_NIGHTLY ? 15 : 2)) {
-      const outcome = await send(treasury, input);
+      const path = await targets.pathOf(input.route);
+      probe.longest();
+      const outcome = await send(treasury, path, input);
       const name = `${input.route} ${input.name}: ${outcome}`;
-      if (/^(unclear|missing_scope)/.test(outcome) || outcome !== (input.expected ?? outcome)) faults.push(name);
+      if (UNREACHED_OR_UNCLEAR.test(outcome) || outcome !== (input.expected ?? outcome)) faults.push(name);
       const next = await treasury.rpc('adele', 'eth_chainId', []).catch(() => undefined);
       expect(next?.result, `the request after ${name}`).toBeDefined();
       blocks.push({ ms: probe.longest(), name });
+      await targets.restore(input.route);
     }
     const worst = blocks.sort((one, other) => other.ms - one.ms).slice(0, 10);
     console.log(

@@ -36,7 +36,11 @@ import { noonZone } from '@quorum-operator/signer-sidecar/test/gateway/noon-zone
 import { issueGatewayCertificate, nameHost } from '@quorum-operator/signer-sidecar/test/gateway/tenancy-fixture.ts';
 import { TestUsers } from '@quorum-operator/signer-sidecar/test/gateway/users-fixture.ts';
 import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import {
+  makeTestToken,
+  serviceOf,
+  type TestToken,
+} from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { listeners, spawnGateway } from '@quorum-operator/tools/bench/gateway-process.ts';
 import { LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { Interface, JsonRpcProvider, NonceManager, toQuantity, Wallet } from 'ethers';
@@ -112,6 +116,8 @@ export class Treasury {
   follows = false;
   /** `spec.ledger.enabled` of the gateways that start next. */
   hasLedger = true;
+  /** Whether the gateways that start next have the service token. */
+  signsReports = false;
   /** Gateways that start while this is set are processes of their own. They follow, and `stop` sends them SIGKILL. */
   spawns = false;
   /** Set before `start` to use the gateways of a host, whose chain is at `url`. */
@@ -249,6 +255,8 @@ export class Treasury {
       ledger: { enabled: this.hasLedger },
       signer,
     });
+    if (this.signsReports)
+      config.signer!.service = serviceOf(this.hsm, config.signer!.hsm, `${this.hsm.directory}/${name}-service`);
     if (this.spawns) return this.#spawnGateway(index, config);
     const issuersFile = this.pki.file(`issuers-${index}/issuers.json`);
     this.gateways[index] = await startGateway(config, log, { issuersFile, ...(!this.follows && { ledger: false }) });

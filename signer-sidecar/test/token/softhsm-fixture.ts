@@ -1,6 +1,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { SignerConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import type { TokenFile } from '@quorum-operator/common/contracts/token-file.ts';
 import { KeyGenMechanism, KeyType, NamedCurve, ObjectClass, type Session } from 'graphene-pk11';
 import type { HsmOptions } from '../../src/adapters/hsm/types.ts';
@@ -61,4 +62,17 @@ export function makeLooseKey(session: Session, label: string, id: Buffer = Buffe
     { ...common, class: ObjectClass.PUBLIC_KEY, paramsEC: curve, verify: true },
     { ...common, class: ObjectClass.PRIVATE_KEY, private: true, sensitive: false, extractable: true, sign: true },
   );
+}
+
+/** Returns a gateway's settings for the service token, with a copy of SoftHSM's files in `directory`. */
+export function serviceOf(
+  { record, options, directory: own }: TestToken,
+  hsm: SignerConfig['hsm'],
+  directory: string,
+): NonNullable<SignerConfig['service']> {
+  const pinFile = join(own, 'service-pin');
+  writeFileSync(pinFile, 'service-4711');
+  const { label: tokenLabel, serial: tokenSerial, keys } = record.service;
+  const softhsm = { ...options.softhsm!, directory };
+  return { hsm: { ...hsm, tokenLabel, tokenSerial, pinFile, softhsm }, keyId: keys[0]!.id };
 }

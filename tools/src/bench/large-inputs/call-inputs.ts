@@ -28,7 +28,6 @@ export function callInputs({ token, account }: InputContext): LargeInput[] {
   ): LargeInput => ({
     name,
     route: '/v1/calls',
-    path: '/v1/calls',
     body: () => ({ ...target, signature, arguments: [value()], dryRun: true }),
     expected,
   });

@@ -4,7 +4,6 @@ export interface LargeInput {
   readonly name: string;
   /** As in the OpenAPI document, or `/` for JSON-RPC. The method is POST. */
   readonly route: string;
-  readonly path: string;
   /** Builds the body, which is too large to keep. */
   body(): object;
   /** The reason of the refusal, or `answered`. Absent if any clear response is right. */

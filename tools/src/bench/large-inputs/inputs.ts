@@ -6,8 +6,8 @@ import { schemaInputs } from './schema-inputs.ts';
 import { sheetInputs } from './sheet-inputs.ts';
 
 /**
- * Returns the known worst cases, and inputs for every route that takes a body. Nothing is paid. The last inputs can
- * freeze accounts, change the PIN and block the user's password, so use a gateway that is discarded afterwards.
+ * Returns the known worst cases, and inputs for every route that takes a body. The last inputs can
+ * change the PIN and block the user's password, so use a gateway that is discarded afterwards.
  * @param perRoute the number of inputs that `seed` chooses for each route. Infinity takes all of them.
  */
 export const largeInputs = (context: InputContext, seed: number, perRoute: number): LargeInput[] => [

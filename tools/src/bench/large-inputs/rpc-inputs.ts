@@ -30,7 +30,6 @@ function input(name: string, method: string, params: () => unknown[], expected?:
   return {
     name: `${method}: ${calls === 1 ? '' : `a batch of ${calls} with `}${name}`,
     route: '/',
-    path: '/',
     body,
     expected,
   };

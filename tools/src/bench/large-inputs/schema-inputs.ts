@@ -143,7 +143,7 @@ function examplesOf({ token }: InputContext): Record<string, Body[]> {
 
 /**
  * Returns, for each route, the largest body, and one with unknown fields. Then come `count` bodies in which one field
- * has one of the shapes. A path names no existing object.
+ * has one of the shapes.
  */
 export function schemaInputs(context: InputContext, seed: number, count: number): LargeInput[] {
   return bodySchemas().flatMap(([route, schema]) => {
@@ -151,7 +151,6 @@ export function schemaInputs(context: InputContext, seed: number, count: number)
     const input = (name: string, body: (filler: string) => unknown): LargeInput => ({
       name: `${name}, with ${escape(fillerOf(name))}`,
       route,
-      path: route.replace(/\{\w+\}/g, UUID),
       body: () => body(fillerOf(name)) as object,
     });
     const fields = schema.properties ?? {};

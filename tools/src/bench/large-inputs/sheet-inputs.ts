@@ -49,7 +49,6 @@ export function sheetInputs({ token }: InputContext, seed: number, count: number
     const whole = (name: string, text: () => string, expected?: string): LargeInput => ({
       name,
       route,
-      path: route,
       body: () => ({ ...fields, file: Buffer.from(text()).toString('base64'), dryRun: true }),
       expected,
     });

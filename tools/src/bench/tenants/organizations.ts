@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import type { GatewayConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
 import { type BoundCa, TENANTS_FILE } from '@quorum-operator/common/contracts/tenants.ts';
 import { nodeUri, type TestPki } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
-import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { serviceOf, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import type { ChainNode, TokenChain } from '../gateway/chain.ts';
 import type { TestBed } from '../gateway/test-bed.ts';
 import { enrolPayer, limitedPolicy } from '../gateway/token-rules.ts';
@@ -48,14 +48,9 @@ export async function startOrganization(
   return { chain, postgres, gateway: { ...gateway, endpoint: await enrolPayer(gateway) } };
 }
 
-function withServiceToken(config: GatewayConfig, pki: TestPki, { record }: TestToken): GatewayConfig {
+function withServiceToken(config: GatewayConfig, pki: TestPki, token: TestToken): GatewayConfig {
   const signer = config.signer!;
-  const { label, serial, keys } = record.service!;
-  const pinFile = pki.file('service-pin');
-  writeFileSync(pinFile, 'service-4711');
-  const softhsm = { ...signer.hsm.softhsm!, directory: pki.file('service-token') };
-  const hsm = { ...signer.hsm, tokenLabel: label, tokenSerial: serial, pinFile, softhsm };
-  return { ...config, signer: { ...signer, service: { hsm, keyId: keys[0]!.id } } };
+  return { ...config, signer: { ...signer, service: serviceOf(token, signer.hsm, pki.file('service-token')) } };
 }
 
 /** Gives a gateway its own organization and CA, and the host's consent with the default limits. */
