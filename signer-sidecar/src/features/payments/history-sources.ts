@@ -3,6 +3,7 @@ import { TIME_INDEXES as INDEXES, type TimeIndex } from '../../adapters/store/li
 import type { Bind, Source } from '../../adapters/store/newest-first.ts';
 import type { Queries } from '../../adapters/store/store.ts';
 import { readLineage } from '../accounts/lineages.ts';
+import { STATUS } from '../transactions/rows.ts';
 
 export interface IndexedFilters {
   readonly payments?: boolean | undefined;
@@ -99,8 +100,7 @@ async function readIssuers(queries: Queries): Promise<string[]> {
 function inState(state: string): Source {
   const signedOnly = keyed(INDEXES.signed_transfers_by_status, state);
   if (state !== 'signed' && state !== 'sent') return [...keyed(INDEXES.transactions_by_ending, state), ...signedOnly];
-  const open =
-    "SELECT id, created_at AS at FROM transactions WHERE status IN ('signed', 'sent') ORDER BY address, nonce";
+  const open = `SELECT id, created_at AS at FROM transactions WHERE status IN ('signed', 'sent') AND ${STATUS} = '${state}' ORDER BY address, nonce`;
   return [{ select: () => open }, ...signedOnly];
 }
 

@@ -13,7 +13,7 @@ const word = (value: string | bigint): string => toBeHex(value, 32).slice(2);
 const transferData = (to: string, amount: bigint): string => `0xa9059cbb${word(to)}${word(amount)}`;
 const TRANSFER = transferData(PAYEE, 1n);
 
-export type Genesis = Partial<Pick<LocalNetworkOptions, 'gasLimit' | 'blockPeriodSeconds' | 'members' | 'validators'>>;
+export type Genesis = Partial<LocalNetworkOptions>;
 
 export interface Receipt {
   readonly blockNumber: string;

@@ -1,5 +1,10 @@
 /** Test bed of the gateway benchmarks: GoQuorum, and gateways with SoftHSM and a Postgres with fsync on. */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { TesseraConfig } from '@quorum-operator/common/contracts/gateway-config.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { makeTestToken, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { type Gateway, type GatewayOptions, startGateway } from '../gateway-process.ts';
@@ -23,6 +28,14 @@ export class TestBed extends AsyncDisposableStack {
 
   async postgres(): Promise<TestPostgres> {
     return this.adopt(await TestPostgres.start({ fsync: true }), (postgres) => postgres.stop());
+  }
+
+  /** Starts the stand-in for Tessera. `folder` has its TLS files. */
+  async tessera(): Promise<TesseraConfig & { folder: string }> {
+    const child = fork(join(repository, 'e2e/src/goquorum/local-tessera-main.ts'));
+    this.defer(() => child.disconnect());
+    const failed = once(child, 'exit').then(() => Promise.reject(new Error('the Tessera stand-in has exited')));
+    return (await Promise.race([once(child, 'message'), failed]))[0];
   }
 
   async chain(holders: Readonly<Record<string, number>>, graphql?: boolean, genesis?: Genesis): Promise<TokenChain> {

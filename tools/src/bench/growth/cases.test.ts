@@ -1,14 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { OPENAPI_URL } from '@quorum-operator/signer-sidecar/test/gateway/openapi-fixture.ts';
 import { expect, test } from 'vitest';
-import { CASES, UNTIMED } from './cases.ts';
+import { CASES, LAST, UNMINED_CASES, UNTIMED } from './cases.ts';
 import { parseStep } from './step.ts';
 
 type Paths = Record<string, Record<string, { parameters?: { name: string; in: string }[] }>>;
 
 test('the growth benchmark has a case for each route, and for each query parameter of a read', () => {
   const { paths }: { paths: Paths } = JSON.parse(readFileSync(OPENAPI_URL, 'utf8'));
-  const requests = CASES.flat()
+  const requests = [...CASES, ...UNMINED_CASES, LAST]
+    .flat()
     .map(parseStep)
     .filter(({ note }) => note !== UNTIMED);
   const missing = Object.entries(paths).flatMap(([template, operations]) =>

@@ -4,10 +4,13 @@ import { ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fix
 import type { Step } from './step.ts';
 
 export const PASSWORD = 'correct horse battery staple';
-/** The note of a step that waits for a block, and so is not timed. */
+const PIN = '48151623';
+/** The note of a step that waits for a block, or only prepares another. */
 export const UNTIMED = 'untimed';
 /** The note of a report that sums up ten times as much in the same rows. */
 export const WHOLE_HISTORY = 'whole history';
+/** The note of a write that changes ten times as many rows. */
+export const ALL_ROWS = 'all rows';
 
 export const transfer = (changes: object = {}): object => ({
   ...{ token: '{token}', receiver: '{payee}', amount: '{small}', reference: 'INV-{unique}', wait: 0 },
@@ -24,6 +27,8 @@ const file = (amount: string, changes: object = {}): object => ({
   wait: 0,
   ...changes,
 });
+
+const privately = { token: '{privateToken}', privateFor: [] };
 
 const call = {
   to: '{oddToken}',
@@ -52,6 +57,11 @@ export const FLOWS = {
   pay: [['paula POST /v1/transfers', transfer()]],
   mint: [['paula POST /v1/transfers (mint)', transfer({ operation: 'mint' })]],
   approve: [requestApproval, ['anna POST /v1/approvals/{asked.id}/approve', { wait: 0 }]],
+  payPrivately: [['paula POST /v1/transfers (private)', transfer(privately)]],
+  approvePrivately: [
+    ['paula POST /v1/transfers > private (private, needs approval)', transfer({ ...privately, amount: '{large}' })],
+    ['anna POST /v1/approvals/{private.id}/approve (private)', { wait: 0 }],
+  ],
   reject: [requestApproval, ['anna POST /v1/approvals/{asked.id}/reject', reason]],
   withdraw: [requestApproval, ['paula POST /v1/approvals/{asked.id}/withdraw', reason]],
   approveFile: [
@@ -82,11 +92,17 @@ const WRITES: readonly (readonly Step[])[] = [
   ...Object.values(FLOWS).filter((flow) => flow !== FLOWS.enrol),
   [['paula POST /v1/transfers (dry run)', transfer({ dryRun: true })]],
   [['paula POST /v1/transfers (no reference)', transfer({ reference: undefined })]],
+  [['paula POST /v1/transfers (private, dry run)', transfer({ ...privately, dryRun: true })]],
+  [
+    [
+      'paula POST /v1/transfers (private, no reference)',
+      transfer({ ...privately, reference: undefined, accept: ['repeated_request'] }),
+    ],
+  ],
+  [['paula POST /v1/payment-files (private)', file('1.{digits}', privately)]],
   [['paula POST /v1/payment-files (dry run)', file('1.{digits}', { dryRun: true })]],
   [['paula POST /v1/payment-files', file('1.{digits}')]],
   [['paula POST /v1/calls (dry run)', { ...call, dryRun: true }]],
-  // A block per second leaves no time to replace a transaction.
-  [['paula POST /v1/transactions/{oldPayment}/replace 409', { cancel: true }]],
   [
     [`paula POST /v1/transfers 500 > unproven (${UNTIMED})`, transfer({ token: '{oddToken}', wait: 30 })],
     ['alice POST /v1/transactions/{unproven.transactionId}/settle', { paid: true, ...reason }],
@@ -119,14 +135,13 @@ const WRITES: readonly (readonly Step[])[] = [
   [['alice POST /v1/quorum > change', { required: 3 }], veto('change.id')],
   [['alice POST /v1/quorum/recovery > change', {}], veto('change.id')],
   [['alice POST /v1/pin', {}]],
-  [['alice POST /v1/bootstrap 409', { pin: '48151623', password: PASSWORD }]],
   [['erp POST /v1/reports/sign', { sha256: '0'.repeat(64) }]],
   [['erp POST /v1/ledger/rescans', { from: 2e9, to: 2e9 }]],
 ];
 
 /** A frequent and a rare value of each filter. A rare one never fills a page. */
 const PAYMENT_FILTERS = `before={oldPayment} limit=200 account=default state=mined state=failed state=signed state=sent
-  token={token} token={rareToken} token=native operation=mint recipient={payees.0} recipient={rarePayee} recipient=Payee%2077%20Ltd
+  token={token} token={rareToken} token={privateToken} token=native operation=mint recipient={payees.0} recipient={rarePayee} recipient=Payee%2077%20Ltd
   search=inv search=no-such-text search=Payee%2077 reference={rare.reference} token={token}&amountUnits=base&amount=7
   token={token}&minAmount=1000000000 token={token}&maxAmount=7 approver=anna approver=rita policyVersion={oldVersion}
   since={lastWeek} until={firstWeek} since={firstWeek}&until={secondWeek} search=no-such-text&since={lastWeek}`.split(
@@ -174,10 +189,49 @@ const READS: readonly string[] = [
   ...['users', 'setup', 'sessions?all=true', 'accounts/default/missing-transactions?block=1'].map(
     (path) => `alice GET /v1/${path}`,
   ),
-  ...'accounts assets balances balances?account=default&token={token} me openapi.json payees payee-proposals sessions'
+  ...'accounts assets balances balances?account=default&token={token} balances?token={privateToken} me openapi.json payees payee-proposals sessions'
     .split(' ')
     .map((path) => `paula GET /v1/${path}`),
 ];
 
+export type Case = readonly Step[];
+
 /** Each case is repeated as a whole, so it leaves the organization able to run it again. */
-export const CASES: readonly (readonly Step[])[] = [...READS.map((line): Step[] => [[line]]), ...WRITES];
+export const CASES: readonly Case[] = [...READS.map((line): Case => [[line]]), ...WRITES];
+
+/** Runs once. The last step lasts until every row is signed. */
+export const payFile = (name: 'largestFile' | 'backlog'): Case => [
+  [
+    `paula POST /v1/payment-files (${name}, ${ALL_ROWS}, dry run)`,
+    { token: '{token}', file: `{${name}}`, dryRun: true },
+  ],
+  [`paula POST /v1/payment-files > file (${name}, ${ALL_ROWS})`, { token: '{token}', file: `{${name}}`, wait: 0 }],
+  [`anna POST /v1/approvals/{file.approval.id}/approve (${name}, ${ALL_ROWS})`, { wait: 0 }],
+];
+
+const READS_PAYMENTS =
+  /v1\/(transactions|transfers|payment-files|calls|approvals|balances|statement|events|accounts)\b/;
+const NEEDS_BLOCKS = new RegExp(`${UNTIMED}|cancel-held`);
+
+/** The cases that are repeated behind the unmined transactions. */
+export const UNMINED_CASES: readonly Case[] = [
+  ...CASES.filter(
+    (steps) => steps.some(([line]) => READS_PAYMENTS.test(line)) && !steps.some(([line]) => NEEDS_BLOCKS.test(line)),
+  ),
+  [
+    ['paula POST /v1/transfers > unmined (to be replaced)', transfer()],
+    ['paula POST /v1/transactions/{unmined.id}/replace', { gasPrice: '1000' }],
+    ['paula POST /v1/transactions/{unmined.id}/replace (cancel)', { gasPrice: '2000', cancel: true }],
+  ],
+];
+
+/** Runs once, at the end, because it cancels the unmined transactions and locks out all other users. */
+export const LAST: Case = [
+  ['alice POST /v1/accounts/default/freeze', reason],
+  [`alice POST /v1/accounts/default/cancel-held (${ALL_ROWS})`, reason],
+  [`alice POST /v1/quorum > change (${UNTIMED})`, { required: 0 }],
+  [`adele POST /v1/changes/{change.id}/confirm (${UNTIMED})`, {}],
+  ...['adele', 'aaron'].map((user): Step => [`alice DELETE /v1/users/{ids.${user}} (${UNTIMED})`]),
+  [`alice POST /v1/pin (${UNTIMED})`, { pin: PIN }],
+  [`alice POST /v1/bootstrap (${ALL_ROWS})`, { pin: PIN, password: PASSWORD, force: true }],
+];

@@ -8,8 +8,8 @@ import { missing, TestBed } from '../gateway/test-bed.ts';
 import { preciseCpuMs } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { median } from '../statistics.ts';
-import { CASES, UNTIMED, WHOLE_HISTORY } from './cases.ts';
-import { grow, PAYMENTS_PER_COPY } from './history.ts';
+import { ALL_ROWS, CASES, type Case, LAST, payFile, UNMINED_CASES, UNTIMED, WHOLE_HISTORY } from './cases.ts';
+import { grow, PAYMENTS_PER_COPY, settle, untilSigned } from './history.ts';
 import { type DatabaseKind, newDatabase, Organization } from './organization.ts';
 import { parseStep, type Step } from './step.ts';
 
@@ -19,6 +19,8 @@ const COPIES: Record<DatabaseKind, number> = { postgres: scaled(200), embedded: 
 const RUNS = { least: 3, most: 9 };
 /** The time per step after which it no longer does. */
 const STEP_MS = 5_000;
+/** Begins the name of a case that runs on a halted chain, behind unmined transactions. */
+const UNMINED = 'unmined: ';
 const BACKUP = 'backup: dump and load';
 /** `BENCH_CASES=ledger` selects the cases with a step that matches this regular expression. */
 const SELECTED = new RegExp(process.env.BENCH_CASES ?? '');
@@ -37,6 +39,16 @@ export const growthBenches: readonly Bench[] = (['postgres', 'embedded'] as cons
   run: (log) => compare(kind, (line) => log(`growth, ${kind}: ${line}`)),
 }));
 
+const isTimed = (step: Step): boolean => parseStep(step).note !== UNTIMED;
+
+function nameOf(step: Step, prefix: string): string {
+  const { user, method, path, note } = parseStep(step);
+  return `${prefix}${user} ${method} ${path}${note ? ` (${note})` : ''}`;
+}
+
+const selected = (cases: readonly Case[], prefix: string): Case[] =>
+  cases.filter((steps) => steps.some((step) => SELECTED.test(nameOf(step, prefix))));
+
 async function compare(kind: DatabaseKind, log: (line: string) => void): Promise<Figure[]> {
   await using testBed = new TestBed();
   log(`storing ${[1, FACTOR].map((factor) => factor * COPIES[kind] * PAYMENTS_PER_COPY).join(' and ')} payments`);
@@ -48,16 +60,26 @@ async function compare(kind: DatabaseKind, log: (line: string) => void): Promise
     log(result.text);
   };
   const failures: string[] = [];
-  for (const steps of CASES.filter((each) => each.some(([line]) => SELECTED.test(line))))
-    try {
-      (await runCase(sides, steps)).forEach(record);
-    } catch (error) {
-      failures.push(messageOf(error));
-      log(`failed: ${messageOf(error)}`);
-    }
+  const attempt = (work: Promise<Result[]>): Promise<void> =>
+    work.then(
+      (found) => found.forEach(record),
+      (error: unknown) => {
+        failures.push(messageOf(error));
+        log(`failed: ${messageOf(error)}`);
+      },
+    );
+  for (const steps of selected(CASES, '')) await attempt(runCase(sides, steps, ''));
   if (SELECTED.test(BACKUP)) {
     const [usual, large] = [await backUp(testBed, sides[0]), await backUp(testBed, sides[1])];
     for (const part of ['dump', 'load'] as const) record(resultOf(`backup: ${part}`, [usual[part], large[part]]));
+  }
+  for (const steps of selected([payFile('largestFile')], '')) await attempt(runOnce(sides, steps, ''));
+  if (selected([...UNMINED_CASES, LAST], UNMINED).length > 0) {
+    await Promise.all(sides.map(settle));
+    for (const { chain } of sides) await chain.call('miner_stop');
+    await attempt(runOnce(sides, payFile('backlog'), UNMINED));
+    for (const steps of selected(UNMINED_CASES, UNMINED)) await attempt(runCase(sides, steps, UNMINED));
+    await attempt(runOnce(sides, LAST, UNMINED));
   }
   const figures = FIGURES.flatMap((name): Figure[] => {
     const worst = results.filter((each) => name in each).sort((a, b) => b[name]! - a[name]!);
@@ -73,7 +95,7 @@ async function compare(kind: DatabaseKind, log: (line: string) => void): Promise
 /** An answer that is less than five times as long counts as having the same size. */
 function resultOf(name: string, [usual, large]: Pair<Sample>): Result {
   const ratio = large.cpuMs / usual.cpuMs;
-  const isLarger = large.length > 5 * usual.length || name.includes(WHOLE_HISTORY);
+  const isLarger = large.length > 5 * usual.length || name.includes(WHOLE_HISTORY) || name.includes(ALL_ROWS);
   const both = (key: keyof Sample): string => `${Math.round(usual[key])}/${Math.round(large[key])}`;
   const blocks = large.blocks > 0 ? `, ${both('blocks')} blocks` : '';
   return {
@@ -84,7 +106,7 @@ function resultOf(name: string, [usual, large]: Pair<Sample>): Result {
 }
 
 /** The organizations take turns, so that other load on the host falls on both alike. */
-async function runCase(sides: Pair<Organization>, steps: readonly Step[]): Promise<Result[]> {
+async function runCase(sides: Pair<Organization>, steps: Case, prefix: string): Promise<Result[]> {
   const samples = steps.map((): Pair<Sample[]> => [[], []]);
   const deadline = performance.now() + STEP_MS * steps.length;
   for (let run = 1; ; run += 1) {
@@ -94,14 +116,27 @@ async function runCase(sides: Pair<Organization>, steps: readonly Step[]): Promi
         samples[at]![side]!.push(await measure(organization, () => organization.send(step)));
     }
     if (run < RUNS.least) continue;
-    const results = steps.map(parseStep).flatMap(({ user, method, path, note }, at) => {
-      const [usual, large] = samples[at]!;
-      const name = `${user} ${method} ${path}${note ? ` (${note})` : ''}`;
-      return note === UNTIMED ? [] : resultOf(name, [typical(usual), typical(large)]);
-    });
+    const results = steps.flatMap((step, at) =>
+      isTimed(step) ? resultOf(nameOf(step, prefix), [typical(samples[at]![0]), typical(samples[at]![1])]) : [],
+    );
     const isNearGoal = results.some((result) => FIGURES.some((name) => (result[name] ?? 0) > 0.75 * GOALS[name]));
     if (!isNearGoal || run === RUNS.most || performance.now() > deadline) return results;
   }
+}
+
+async function runOnce(sides: Pair<Organization>, steps: Case, prefix: string): Promise<Result[]> {
+  const results: Result[] = [];
+  for (const step of steps) {
+    const sample = (organization: Organization): Promise<Sample> =>
+      measure(organization, async () => {
+        const length = await organization.send(step);
+        if (parseStep(step).path.endsWith('/approve')) await untilSigned(organization);
+        return length;
+      });
+    const pair = [await sample(sides[0]), await sample(sides[1])] as const;
+    if (isTimed(step)) results.push(resultOf(nameOf(step, prefix), pair));
+  }
+  return results;
 }
 
 /** Background work and other processes only ever add to the cost. */

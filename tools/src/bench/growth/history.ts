@@ -5,12 +5,14 @@ import { LedgerStore } from '@quorum-operator/signer-sidecar/features/ledger/sto
 import { ISSUER } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { storeAudit } from '../gateway/stored-history.ts';
 import { INSERT_DAY, peerEvents } from '../ledger/reports.ts';
+import { scaled } from '../scale.ts';
 import { confirmPayees, FLOWS, invite, PASSWORD, propose, requestApproval, transfer } from './cases.ts';
 import { copyRows } from './copy-rows.ts';
 import { LEDGER_START, type Organization } from './organization.ts';
 
 /** The real payments, of which the history has copies. */
 export const PAYMENTS_PER_COPY = 30;
+const CALLS_PER_COPY = 2;
 const PAYEES_PER_VERSION = 60;
 const DAY = 86_400;
 
@@ -54,11 +56,30 @@ export async function grow(organization: Organization, factor: number, usualCopi
     lateCheckpoint: (await column(organization, 'SELECT max(number) FROM audit_checkpoints'))[0],
     ...{ lastWeek: daysAgo(7), firstWeek: daysAgo(days - 7), secondWeek: daysAgo(days - 14), grown: daysAgo(0) },
     ...{ ledgerWeeks: [daysAgo(21), daysAgo(14)], rarePayee: payeeAddress(77) },
+    largestFile: paymentFile(scaled(1_000) * factor, 3 * factor * PAYEES_PER_VERSION),
+    // A file pauses at 3,500 unmined transactions.
+    backlog: paymentFile(300 * factor, 3 * factor * PAYEES_PER_VERSION),
   });
+}
+
+/** Returns a CSV file in base64, whose rows need approval. */
+function paymentFile(rows: number, payees: number): string {
+  const row = (at: number): string =>
+    `Payee ${at % payees} Ltd,${2_000 + at}.25,${hash('sha1', `${rows} ${at}`).slice(0, 12)}`;
+  return btoa(['recipient,amount,reference', ...Array.from({ length: rows }, (_, at) => row(at))].join('\n'));
+}
+
+/** Waits for the rows of an approved file, which are signed after the approval's response. */
+export function untilSigned(organization: Organization): Promise<unknown> {
+  const { id } = (organization.values.file as { approval: { id: string } }).approval;
+  const sql = `SELECT 1 FROM approval_rows WHERE approval_id = '${id}' AND NOT signed LIMIT 1`;
+  return until(async () => (await column(organization, sql)).length === 0, 'the rows of the file', 600_000, 1_000);
 }
 
 /** Ends with an administrator quorum of two. */
 async function enrolUsers(organization: Organization): Promise<void> {
+  const ids: Record<string, string> = {};
+  organization.values.ids = ids;
   for (const subject of ['adele', 'aaron', 'paula', 'anna', 'rita']) {
     const role = ['adele', 'aaron'].includes(subject) ? 'administrator' : 'user';
     await organization.run([
@@ -66,6 +87,7 @@ async function enrolUsers(organization: Organization): Promise<void> {
       [`${subject} POST /v1/enrolments`, { code: '{invited.code}', password: PASSWORD }],
       [`${subject} POST /v1/sessions > ${subject}`, { password: PASSWORD, seconds: 3_600 }],
     ]);
+    ids[subject] = (organization.values.invited as { user: { id: string } }).user.id;
   }
   await organization.run([
     ['alice POST /v1/pin', {}],
@@ -103,15 +125,17 @@ async function copyUsers(organization: Organization, count: number): Promise<voi
 
 async function payOnce(organization: Organization): Promise<void> {
   const { pay, mint, approve, reject, withdraw, approveFile, approveCall } = FLOWS;
-  await organization.run(pay, 13);
-  await organization.run(approve, 6);
+  await organization.run(pay, 9);
+  await organization.run(approve, 5);
+  await organization.run(FLOWS.payPrivately, 4);
+  await organization.run(FLOWS.approvePrivately);
   for (const flow of [mint, reject, withdraw, approveFile, approveCall, [requestApproval]])
     await organization.run(flow);
   await settle(organization);
 }
 
 /** Waits until all payments are mined and in the statement, and a checkpoint covers the generated audit entries. */
-function settle(organization: Organization): Promise<unknown> {
+export function settle(organization: Organization): Promise<unknown> {
   const open = `SELECT 'a transaction' FROM transactions WHERE status <> 'mined'
     UNION ALL SELECT 'a file' FROM approval_rows WHERE NOT signed
     UNION ALL SELECT 'an event' FROM event_outbox UNION ALL SELECT 'a check' FROM event_checks WHERE due_at < now()
@@ -134,7 +158,7 @@ async function copyPayments(organization: Organization, count: number, payees: n
   const anyPayee = `'0x' || left(encode(sha256((abs(hashtext(recipient || age)) % ${payees})::text::bytea), 'hex'), 40)`;
   const values = {
     // The chain knows nothing of the copies, so they take the nonces below 0.
-    nonce: `nonce - age * ${PAYMENTS_PER_COPY + 1}`,
+    nonce: `nonce - age * ${PAYMENTS_PER_COPY + CALLS_PER_COPY}`,
     ordinal: 'ordinal + age * 1000',
     position: '(SELECT max(position) FROM events) + row_number() OVER (ORDER BY age DESC, position)',
     recipient: `CASE WHEN age % 2 = 0 THEN recipient ELSE ${anyPayee} END`,

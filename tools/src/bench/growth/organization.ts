@@ -15,14 +15,16 @@ import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd
 import { nodeUri } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { silent } from '@quorum-operator/signer-sidecar/test/ledger/ledger-fixture.ts';
 import type { TestPostgres } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
-import type { TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { serviceOf, type TestToken } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
+import { getCreateAddress } from 'ethers';
+import type { TokenChain } from '../gateway/chain.ts';
 import type { TestBed } from '../gateway/test-bed.ts';
 import { type Gateway, startGateway } from '../gateway-process.ts';
 import type { Reading } from './probe.ts';
 import { fillIn, parseStep, type Step } from './step.ts';
 
 export type DatabaseKind = DatabaseConfig['kind'];
-type Tokens = Record<'token' | 'rareToken' | 'oddToken', string>;
+type Tokens = Record<'token' | 'rareToken' | 'oddToken' | 'privateToken', string>;
 
 /** The observer waits for this block, so that the ledger has only generated blocks. */
 export const LEDGER_START = 1e9;
@@ -31,7 +33,7 @@ const USER = 'rpc://eth_*';
 const ADMINISTRATOR = `${USER} signer:admin`;
 /** Scopes and roles. Paula makes nearly all payments and Anna approves them. Rita makes and approves a few. */
 const USERS: Record<string, readonly [scope: string, ...roles: string[]]> = {
-  alice: [ADMINISTRATOR],
+  alice: [ADMINISTRATOR, 'creator'],
   adele: [ADMINISTRATOR],
   aaron: [ADMINISTRATOR],
   paula: [USER, 'payer'],
@@ -41,7 +43,7 @@ const USERS: Record<string, readonly [scope: string, ...roles: string[]]> = {
   erp: ['signer:payments:read audit:read ledger:read ledger:admin reports:sign'],
 };
 
-function policiesFor({ token, rareToken, oddToken }: Tokens): string {
+function policiesFor({ token, rareToken, oddToken, privateToken }: Tokens): string {
   const rules = (address: string, role: string) => ({
     ...{ address, confirmedPayees: true, maxPerDay: String(10n ** 15n), maxPerUserAndDay: String(10n ** 15n) },
     ...{ approval: { above: '999999999', roles: [role] }, mint: {} },
@@ -53,6 +55,8 @@ function policiesFor({ token, rareToken, oddToken }: Tokens): string {
     { name: 'start', users: [{ subject: 'alice' }], methods: ['eth_signTransaction'] },
     { name: 'payments', roles: ['payer'], tokens },
     { name: 'calls', roles: ['payer'], ...calls },
+    { name: 'private', roles: ['payer'], privateTransactions: true, tokens: [rules(privateToken, 'approver')] },
+    { name: 'creation', roles: ['creator'], privateTransactions: true, contractCreation: true, receivers: [oddToken] },
   ];
   return policiesDocument(
     list.map((each) => policy.parse(each)),
@@ -60,13 +64,9 @@ function policiesFor({ token, rareToken, oddToken }: Tokens): string {
   );
 }
 
-function configure(config: GatewayConfig, { record, options, directory }: TestToken, tokens: Tokens): GatewayConfig {
+function configure(config: GatewayConfig, token: TestToken, tokens: Tokens): GatewayConfig {
   writeFileSync(config.signer!.policiesFile, policiesFor(tokens));
-  const pinFile = join(directory, 'service-pin');
-  writeFileSync(pinFile, 'service-4711');
-  const { label: tokenLabel, serial: tokenSerial, keys } = record.service;
-  const softhsm = { ...options.softhsm!, directory: join(directory, 'service') };
-  const service = { hsm: { ...config.signer!.hsm, tokenLabel, tokenSerial, pinFile, softhsm }, keyId: keys[0]!.id };
+  const service = serviceOf(token, config.signer!.hsm, join(token.directory, 'service'));
   const ledger = { ...config.ledger, startBlock: LEDGER_START };
   return { ...config, ledger, signer: { ...config.signer!, service } };
 }
@@ -92,6 +92,7 @@ export async function newDatabase(
 export class Organization {
   /** What a step's `{name}` stands for. */
   readonly values: Record<string, unknown>;
+  readonly chain: TokenChain;
   readonly gateway: Gateway;
   readonly postgres: TestPostgres | undefined;
   readonly store: Store;
@@ -99,7 +100,15 @@ export class Organization {
   readonly #socketPath: string;
   readonly #jwts = new Map<string, string>();
 
-  private constructor(testBed: TestBed, gateway: Gateway, socketPath: string, tokens: Tokens, postgres?: TestPostgres) {
+  private constructor(
+    testBed: TestBed,
+    chain: TokenChain,
+    gateway: Gateway,
+    socketPath: string,
+    tokens: Tokens,
+    postgres?: TestPostgres,
+  ) {
+    this.chain = chain;
     this.gateway = gateway;
     this.postgres = postgres;
     this.values = { ...tokens, alice: { secret: gateway.session } };
@@ -116,19 +125,32 @@ export class Organization {
     const token = await testBed.token();
     const { address } = token.record.keys[0]!;
     const { config: database, postgres } = await newDatabase(testBed, kind, join(token.directory, 'database'));
-    const chain = await testBed.chain({ [address]: 0 }, true, { blockPeriodSeconds: 1 });
-    const create = (behaviour: 'standard' | 'queued') =>
-      chain.send({ data: oddTokenCreation(behaviour, address, 10n ** 18n), gas: 3_000_000n });
-    const tokens = { token: await create('standard'), rareToken: chain.contract, oddToken: await create('queued') };
+    const { folder, ...tessera } = await testBed.tessera();
+    const chain = await testBed.chain({ [address]: 0 }, true, {
+      blockPeriodSeconds: 1,
+      transactionManager: { url: tessera.url, folder },
+      // Gas is free, but a replacement may offer a price.
+      gasHasPrice: true,
+      alloc: { [address]: { balance: String(10n ** 18n) } },
+      extraArgs: ['--http.api', 'eth,net,web3,txpool,istanbul,admin,miner'],
+    });
+    const codeOf = (behaviour: 'standard' | 'queued') => oddTokenCreation(behaviour, address, 10n ** 18n);
+    const tokens = {
+      token: await chain.send({ data: codeOf('standard'), gas: 3_000_000n }),
+      oddToken: await chain.send({ data: codeOf('queued'), gas: 3_000_000n }),
+      rareToken: chain.contract,
+      privateToken: getCreateAddress({ from: address, nonce: 0 }).toLowerCase(),
+    };
     const socket = join(token.directory, 'probe');
     const gateway = await startGateway({
       ...{ token, database, upstream: chain.upstream, receiver: chain.contract, logLevel: 'info' },
       nodeFlags: ['--import', new URL(`probe.ts?socket=${socket}`, import.meta.url).href],
-      prepare: async (config) => configure(config, token, tokens),
+      prepare: async (config) => configure({ ...config, tessera }, token, tokens),
     });
     testBed.defer(() => gateway.stop());
-    const organization = new Organization(testBed, gateway, socket, tokens, postgres);
+    const organization = new Organization(testBed, chain, gateway, socket, tokens, postgres);
     await organization.store.whenReady();
+    await organization.send(['alice POST /v1/calls', { code: codeOf('standard'), privateFor: [], wait: 30 }]);
     return organization;
   }
 
