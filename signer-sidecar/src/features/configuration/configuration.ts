@@ -113,9 +113,13 @@ export function policiesIn({ policies = '[]' }: Configuration): PolicySettings &
 
 /** Returns the configuration as gateways enforce it, with the organization's own payees if it has opted in. */
 export function withOwnPayees(configuration: Configuration, own: readonly Payee[]): Configuration {
+  const { selfServicePayees, payees = [] } = policiesIn(configuration);
+  if (!selfServicePayees || own.length === 0) return configuration;
+  return withPayees(configuration, mergePayees(payees, own).payees);
+}
+
+export function withPayees(configuration: Configuration, payees: readonly Payee[]): Configuration {
   const { policies, ...settings } = policiesIn(configuration);
-  if (!settings.selfServicePayees || own.length === 0) return configuration;
-  const { payees } = mergePayees(settings.payees ?? [], own);
   const document = canonicalPolicies(policies, { ...settings, payees: payees.length > 0 ? payees : undefined });
   return { ...configuration, policies: document };
 }

@@ -3,10 +3,11 @@ import { policy } from '@quorum-operator/common/api/policies.ts';
 import type { LoadedIssuer } from '@quorum-operator/common/contracts/issuers-file.ts';
 import { COIN } from '@quorum-operator/common/ethereum/amounts.ts';
 import { canonicalPolicies } from '@quorum-operator/common/policies/document.ts';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arranged, isWarning } from '../../base/change-lines.ts';
 import { type Configuration, NO_CONFIGURATION } from './configuration.ts';
-import { describeDifference } from './describe.ts';
+import { describeDifference, type OwnPayeeVersions } from './describe.ts';
 
 const [TOKEN, PAYEE, OTHER, REGISTRY] = ['70', 'ac', '66', '12'].map((byte) => `0x${byte.repeat(20)}`) as [
   string,
@@ -42,12 +43,13 @@ const configured = (list: object[], settings = {}, issuer = entry('a')): Configu
 const withPayees = (payees: Record<string, string>, list = [pay()]) =>
   configured(list, { payees: Object.entries(payees).map(([name, address]) => ({ name, address })) });
 
-function review(before: Configuration, after: Configuration, history: Payee[] = []) {
+function review(before: Configuration, after: Configuration, history: Payee[] = [], own?: OwnPayeeVersions) {
   const read = async (token?: string) => (token === TOKEN ? { symbol: 'EURT', decimals: 2 } : token ? {} : COIN);
   return describeDifference(
     { units: { read }, gasHasPrice: () => false, formerPayees: async () => history, isToken: () => false },
     before,
     after,
+    own,
   );
 }
 
@@ -349,4 +351,40 @@ test.each<[string, object[], object[], object, RegExp, string[]]>([
   const [before, after] = [version(earlier), version(later, settings)];
   expect((await describe(before, after)).find((text) => text.startsWith('Account reserve'))).toMatch(line);
   expect((await warnings(before, after)).filter((group) => group !== 'policy_bypass')).toEqual(warned);
+});
+
+test('describes a proposal of payees as a comparison of the whole lists would', async () => {
+  const names = ['Acme', 'ACME.', 'Beta', 'Gamma', 'Delta', 'Omega'];
+  const addresses = [PAYEE, OTHER, REGISTRY, TOKEN, `0xacac${'0'.repeat(32)}acac`, `0x${'5e'.repeat(20)}`];
+  const lists = fc
+    .tuple(fc.shuffledSubarray(names), fc.shuffledSubarray(addresses, { minLength: addresses.length }))
+    .map(([some, order]) => some.map((name, at) => ({ name, address: order[at]! })));
+  const rules = fc.subarray([
+    pay({ confirmedPayees: true, mint: {} }),
+    pay({ confirmedPayees: true, recipients: [OTHER], maxPerDay: '5' }, { name: 'small' }),
+    pay({ recipients: [PAYEE], spenders: [REGISTRY] }, { name: 'listed', roles: ['ops'] }),
+    ops(),
+  ]);
+  const property = fc.asyncProperty(
+    rules,
+    lists,
+    lists,
+    fc.nat(6),
+    fc.nat(2),
+    async (list, before, other, kept, declared) => {
+      const staying = before.slice(0, kept);
+      const isNew = (payee: Payee) =>
+        !staying.some(({ name, address }) => name === payee.name || address === payee.address);
+      const own = { before, after: [...staying, ...other.filter(isNew)] };
+      const configuration = configured(list, {
+        selfServicePayees: true,
+        payees: declared ? other.slice(-declared) : undefined,
+      });
+      const whole = await review(configuration, { ...configuration }, other, own);
+      // A proposal always changes a payee.
+      fc.pre(!whole.summary.includes('Only the order'));
+      expect(await review(configuration, configuration, other, own)).toEqual(whole);
+    },
+  );
+  await fc.assert(property, { numRuns: 300 });
 });

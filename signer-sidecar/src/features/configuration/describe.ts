@@ -11,6 +11,7 @@ import {
   payeesIn,
   policiesIn,
   withOwnPayees,
+  withPayees,
 } from './configuration.ts';
 import { type Difference, findDifferences, sentence } from './differences.ts';
 import { describeEffects, type Units } from './effects.ts';
@@ -53,6 +54,8 @@ const entryOf = ({ path }: Difference): (typeof ENTRIES)[string] => ENTRIES[path
 /** The organization's own payees on both sides of an edit. */
 export type OwnPayeeVersions = Record<'before' | 'after', readonly Payee[]>;
 
+type Pair<Side> = readonly [before: Side, after: Side];
+
 /** @param before `NO_CONFIGURATION` to describe all of `after` */
 export async function describeDifference(
   sources: DescriptionSources,
@@ -60,12 +63,17 @@ export async function describeDifference(
   after: Configuration,
   own: OwnPayeeVersions = { before: [], after: [] },
 ): Promise<Description> {
-  const { summary, lines } = await describeInForce(
-    sources,
-    withOwnPayees(before, own.before),
-    withOwnPayees(after, own.after),
-  );
-  const overlaps = overlapLines(payeesIn(before, own.before), payeesIn(after, own.after));
+  const [earlier, later] = [payeesIn(before, own.before), payeesIn(after, own.after)];
+  // Under the same rules, a payee that stays has no effect on the description, so the comparison leaves it out.
+  const compared: Pair<Configuration> =
+    before === after
+      ? [
+          withPayees(before, onlyIn(earlier.payees, later.payees)),
+          withPayees(after, onlyIn(later.payees, earlier.payees)),
+        ]
+      : [withOwnPayees(before, own.before), withOwnPayees(after, own.after)];
+  const { summary, lines } = await describeInForce(sources, compared, [earlier.payees, later.payees]);
+  const overlaps = overlapLines(earlier, later);
   const isWarned = overlaps.some(({ group }) => isWarning(group));
   return {
     summary: isWarned ? `spec.payees overlaps with the organization's payees. ${summary}` : summary,
@@ -73,17 +81,21 @@ export async function describeDifference(
   };
 }
 
+function onlyIn(payees: readonly Payee[], others: readonly Payee[]): Payee[] {
+  const addresses = new Map(others.map(({ name, address }) => [name, address]));
+  return payees.filter(({ name, address }) => addresses.get(name) !== address);
+}
+
 async function describeInForce(
   sources: DescriptionSources,
-  before: Configuration,
-  after: Configuration,
+  [before, after]: Pair<Configuration>,
+  [earlier, later]: Pair<readonly Payee[]>,
 ): Promise<Description> {
   const found = findDifferences(before, after);
   if (found.length === 0) {
     const summary = 'Only the order or the spelling of entries changes.';
     return { summary, lines: isSame(before, after) ? [] : [{ group: 'action', text: summary }] };
   }
-  const [earlier = [], later = []] = [before, after].map((each) => policiesIn(each).payees);
   const hasNewAddress = found.some((each) => entryOf(each)[0] === 'payees' && each.after !== undefined);
   const payees = hasNewAddress ? payeeWarnings(earlier, later, await knownAddresses(sources, after)) : [];
   const remarks = new Map([...payees].map(([name, warning]) => [payeeKeyOf(name), warning]));
