@@ -103,3 +103,18 @@ test('the journal drops entries after 14 days', async () => {
   await remove('bob');
   expect(await store.query("SELECT subject::json ->> 'subject' AS user FROM stops")).toEqual([{ user: 'bob' }]);
 });
+
+test('a statement with many stops does not read the journal for each of them, also if it was small before', async () => {
+  const removeMany =
+    "INSERT INTO deleted_users SELECT 'alpha', 'idp', 'user-' || n FROM generate_series($1::int, $2::int) AS n";
+  await store.query(removeMany, [1, 10]);
+  await store.query('ANALYZE stops');
+  const counted = "SELECT seq_tup_read::int AS rows FROM pg_stat_xact_user_tables WHERE relname = 'stops'";
+  const read = await store.transaction(async (queries) => {
+    const count = async () => (await queries.query<{ rows: number }>(counted))[0]!.rows;
+    const before = await count();
+    await queries.query(removeMany, [11, 500]);
+    return (await count()) - before;
+  });
+  expect(read).toBeLessThan(500);
+});

@@ -32,7 +32,8 @@ CREATE TABLE stops (
 CREATE INDEX stops_xid ON stops (xid);
 CREATE INDEX stops_age ON stops (at);
 
-CREATE FUNCTION journal_stop() RETURNS trigger LANGUAGE plpgsql AS $$
+-- The function keeps its plans, and one statement can add thousands of entries to an empty table.
+CREATE FUNCTION journal_stop() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off SET jit = off AS $$
 DECLARE
   key_columns text[] := TG_ARGV[0];
   kept text[] := TG_ARGV[1];
