@@ -291,6 +291,19 @@ describe('Postgres', () => {
     expect(await isPending()).toBe(true);
     expect(await countPending(store, requester)).toBe(count + 1);
   });
+
+  test('a page of sent transactions does not examine the unsent ones that are newer', async () => {
+    const unsent = 2_000;
+    await store.query(
+      `INSERT INTO transactions (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node, created_at)
+       SELECT gen_random_uuid(), $1, $2::int + n, 'signed', 'request', '', repeat('0', 400), '', '', '', '', now() + n * interval '1 ms'
+       FROM generate_series(1, $3::int) AS n`,
+      [address, TOP_NONCE, unsent],
+    );
+    const sent = (on: Store) => listTransactions(on, undefined, { state: 'sent', limit: 5 });
+    expect((await sent(store)).map(({ state }) => state)).toEqual(Array(5).fill('sent'));
+    expect(await blocksOf(store, sent)).toBeLessThan(unsent);
+  });
 });
 
 test('no read of the embedded database costs more than twice as much after ten times the history, and its tables get statistics', async () => {
