@@ -74,6 +74,9 @@ export async function disprove(queries: Queries, address: string, hold: Hold, pe
   return { ...hold, from: pending, isProven: false };
 }
 
+/** Each row runs several triggers. One statement for all would block the embedded database's gateway for seconds. */
+const CANCELLED_AT_ONCE = 50;
+
 export interface CancelledRow {
   readonly id: string;
   readonly nonce: number;
@@ -86,16 +89,22 @@ export interface CancelledRow {
  * @param id selects one transaction instead of all
  * @returns the closed transactions, in nonce order
  */
-export function closeHeld(queries: Queries, address: string, hold: Hold, id?: string): Promise<CancelledRow[]> {
-  return queries.query(
-    `WITH ended AS (
-       UPDATE transactions SET status = 'failed', error = $4, ended_at = now(), cancelled_at = now(), followed = $3
-       WHERE address = $1 AND nonce >= $2 AND status IN ('signed', 'sent') AND id = coalesce($5::uuid, id)
-       RETURNING id, nonce, hash, issuer, subject, idempotency_key),
-     freed AS (
-       DELETE FROM idempotency_keys AS k USING ended AS e
-       WHERE k.issuer = e.issuer AND k.subject = e.subject AND k.key = e.idempotency_key AND k.transaction_id = e.id)
-     SELECT id, nonce::float8 AS nonce, hash FROM ended ORDER BY nonce`,
-    [address, hold.from, !hold.isProven, CANCELLED, id ?? null],
-  );
+export async function closeHeld(queries: Queries, address: string, hold: Hold, id?: string): Promise<CancelledRow[]> {
+  const closed: CancelledRow[] = [];
+  for (;;) {
+    const rows = await queries.query<CancelledRow>(
+      `WITH ended AS (
+         UPDATE transactions SET status = 'failed', error = $4, ended_at = now(), cancelled_at = now(), followed = $3
+         WHERE id = ANY (ARRAY(SELECT id FROM transactions WHERE address = $1 AND nonce >= $2 AND status IN ('signed', 'sent')
+           AND id = coalesce($5::uuid, id) ORDER BY nonce LIMIT ${CANCELLED_AT_ONCE})) AND status IN ('signed', 'sent')
+         RETURNING id, nonce, hash, issuer, subject, idempotency_key),
+       freed AS (
+         DELETE FROM idempotency_keys AS k USING ended AS e
+         WHERE k.issuer = e.issuer AND k.subject = e.subject AND k.key = e.idempotency_key AND k.transaction_id = e.id)
+       SELECT id, nonce::float8 AS nonce, hash FROM ended ORDER BY nonce`,
+      [address, (closed.at(-1)?.nonce ?? hold.from - 1) + 1, !hold.isProven, CANCELLED, id ?? null],
+    );
+    if (rows.length === 0) return closed;
+    closed.push(...rows);
+  }
 }
