@@ -9,7 +9,7 @@ import { preciseCpuMs } from '../processes.ts';
 import { scaled } from '../scale.ts';
 import { median } from '../statistics.ts';
 import { ALL_ROWS, CASES, type Case, LAST, payFile, UNMINED_CASES, UNTIMED, WHOLE_HISTORY } from './cases.ts';
-import { grow, PAYMENTS_PER_COPY, settle, untilSigned } from './history.ts';
+import { grow, halt, PAYMENTS_PER_COPY, untilSigned } from './history.ts';
 import { type DatabaseKind, newDatabase, Organization } from './organization.ts';
 import { parseStep, type Step } from './step.ts';
 
@@ -75,8 +75,7 @@ async function compare(kind: DatabaseKind, log: (line: string) => void): Promise
   }
   for (const steps of selected([payFile('largestFile')], '')) await attempt(runOnce(sides, steps, ''));
   if (selected([...UNMINED_CASES, LAST], UNMINED).length > 0) {
-    await Promise.all(sides.map(settle));
-    for (const { chain } of sides) await chain.call('miner_stop');
+    await Promise.all(sides.map(halt));
     await attempt(runOnce(sides, payFile('backlog'), UNMINED));
     for (const steps of selected(UNMINED_CASES, UNMINED)) await attempt(runCase(sides, steps, UNMINED));
     await attempt(runOnce(sides, LAST, UNMINED));

@@ -69,6 +69,15 @@ function paymentFile(rows: number, payees: number): string {
   return btoa(['recipient,amount,reference', ...Array.from({ length: rows }, (_, at) => row(at))].join('\n'));
 }
 
+/** Stops sealing, and waits until the head is so old that the gateway holds all but 64 transactions. */
+export async function halt(organization: Organization): Promise<void> {
+  const { chain } = organization;
+  await settle(organization);
+  await chain.call('miner_stop');
+  const head = () => chain.call<{ timestamp: string }>('eth_getBlockByNumber', 'latest', false);
+  await until(async () => Date.now() / 1_000 - Number((await head()).timestamp) > 12);
+}
+
 /** Waits for the rows of an approved file, which are signed after the approval's response. */
 export function untilSigned(organization: Organization): Promise<unknown> {
   const { id } = (organization.values.file as { approval: { id: string } }).approval;
@@ -135,7 +144,7 @@ async function payOnce(organization: Organization): Promise<void> {
 }
 
 /** Waits until all payments are mined and in the statement, and a checkpoint covers the generated audit entries. */
-export function settle(organization: Organization): Promise<unknown> {
+function settle(organization: Organization): Promise<unknown> {
   const open = `SELECT 'a transaction' FROM transactions WHERE status <> 'mined'
     UNION ALL SELECT 'a file' FROM approval_rows WHERE NOT signed
     UNION ALL SELECT 'an event' FROM event_outbox UNION ALL SELECT 'a check' FROM event_checks WHERE due_at < now()
