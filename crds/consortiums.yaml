@@ -90,7 +90,7 @@ spec:
                     - rule: self != 1
                       message: "chainId must not be 1, the Ethereum main network: a transaction signed here could be replayed there; choose an unused chain ID"
                 networkId:
-                  description: Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId.
+                  description: Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId. It must equal status.networkId, if that is set.
                   type: integer
                   format: int64
                   minimum: 0
@@ -1525,7 +1525,6 @@ spec:
                     required:
                       - organization
                       - address
-                      - ready
                     properties:
                       organization:
                         description: Name of the organization.
@@ -1543,10 +1542,10 @@ spec:
                         minLength: 1
                         maxLength: 42
                       ready:
-                        description: Whether the validator is ready, as observed from this cluster.
+                        description: Whether the QuorumNode is Ready. Absent for a remote validator.
                         type: boolean
                 validatorSet:
-                  description: Addresses in the chain's validator set. Present only if a contract selects the validators or spec.validators is omitted.
+                  description: Addresses in the chain's validator set. Absent until a node has reported the set.
                   type: array
                   maxItems: 1024
                   x-kubernetes-list-type: atomic
@@ -1554,6 +1553,12 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 42
+                networkId:
+                  description: Network ID on which the nodes receive blocks. Absent while a rollout can change the ID.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 organizations:
                   description: The organizations.
                   type: array
@@ -1706,3 +1711,6 @@ spec:
               message: "genesis cannot be changed: it defines the genesis. An imported genesis can be corrected until the first node starts. A recreated Consortium keeps the stored genesis. For a new, empty chain, create a Consortium with another name and other namespaces"
               reason: FieldValueForbidden
               fieldPath: .spec.genesis
+            - rule: "!has(oldSelf.status) || !has(oldSelf.status.networkId) || (has(self.spec.networkId) ? self.spec.networkId : self.spec.chainId) == oldSelf.status.networkId || (has(self.spec.rollout) && has(self.spec.rollout.paused) && self.spec.rollout.paused) || ((has(self.spec.networkId) ? self.spec.networkId : self.spec.chainId) == (has(oldSelf.spec.networkId) ? oldSelf.spec.networkId : oldSelf.spec.chainId) && !(has(oldSelf.spec.rollout) && has(oldSelf.spec.rollout.paused) && oldSelf.spec.rollout.paused))"
+              message: "networkId must equal status.networkId, on which the nodes receive blocks: a node that restarts with another ID loses its peers, so no rollout can complete. Without networkId, chainId applies. To change the ID of the whole network, see docs/runbooks/NetworkIdMismatch.md"
+              fieldPath: .spec.networkId

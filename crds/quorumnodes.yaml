@@ -1482,7 +1482,7 @@ spec:
                   minLength: 1
                   maxLength: 128
                 peers:
-                  description: Connected peers.
+                  description: Connected peers. Absent while unknown.
                   type: integer
                   format: int32
                   minimum: 0
@@ -1490,6 +1490,18 @@ spec:
                 validator:
                   description: Whether the node is in the validator set of the chain.
                   type: boolean
+                consortiumGeneration:
+                  description: Generation of the Consortium that this status is based on.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                networkId:
+                  description: Network ID of the geth that last responded.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 lastBlock:
                   description: A block that the node has. While blocks arrive it is updated once a minute, so it is not the head of the chain.
                   type: object
@@ -1610,6 +1622,9 @@ spec:
                       type: string
                       minLength: 0
                       maxLength: 2048
+                    goesFirst:
+                      description: True while the node restarts before others, because another gateway of its signer was upgraded.
+                      type: boolean
                     goodRevision:
                       description: ControllerRevision of the last configuration with which the node was serving.
                       type: string

@@ -32,6 +32,7 @@ import type { KindDefinition } from './definition.ts';
 import { geth, networkId } from './geth.ts';
 import { customResources } from './kinds.ts';
 import { nameRules } from './name-rules.ts';
+import { networkIdFollowsChain } from './network-id.ts';
 import { disallowedNodes, permissionConfig, permissionConfigStays } from './permissioning.ts';
 import { departed, tenantStatus } from './tenancy.ts';
 import { passedTransitionsImmutable, transitionRecords, transitionRules, transitions } from './transitions.ts';
@@ -642,7 +643,7 @@ export const consortiumStatus = z.object({
           organization: text(63).describe('Name of the organization.'),
           node: text(63).optional().describe('Name of the QuorumNode, for a hosted organization.'),
           address: text(42).describe('Address of the validator.'),
-          ready: z.boolean().describe('Whether the validator is ready, as observed from this cluster.'),
+          ready: z.boolean().optional().describe('Whether the QuorumNode is Ready. Absent for a remote validator.'),
         }),
       )
       .max(64),
@@ -650,6 +651,9 @@ export const consortiumStatus = z.object({
     .optional()
     .describe('The declared validators.'),
   validatorSet,
+  networkId: integer(0, SAFE)
+    .optional()
+    .describe('Network ID on which the nodes receive blocks. Absent while a rollout can change the ID.'),
   organizations: listMap(
     z
       .array(
@@ -694,7 +698,7 @@ export const consortiumDefinition: KindDefinition = {
     'A Consortium is one GoQuorum network: its genesis, consensus settings, organizations and validators. Each organization hosted in this cluster gets a namespace and a CA.',
   spec: consortiumSpec,
   status: consortiumStatus,
-  rules: [...nameRules.Consortium, passedTransitionsImmutable, ...genesisIsFixed],
+  rules: [...nameRules.Consortium, passedTransitionsImmutable, ...genesisIsFixed, networkIdFollowsChain],
   columns: [
     { name: 'Chain', type: 'integer', jsonPath: '.spec.chainId', description: 'Chain ID of the network.' },
     {

@@ -85,6 +85,41 @@ describe('examples/invalid', () => {
   });
 });
 
+describe('a change of networkId', () => {
+  const paused = { rollout: { paused: true } };
+
+  test.concurrent.each<[string, object, number | undefined, object, number]>([
+    ['is refused while the nodes receive blocks', {}, 83210, { networkId: 7 }, 422],
+    ['is refused if it removes the ID in use', { networkId: 7 }, 7, {}, 422],
+    ['is refused from one wrong value to another', { networkId: 7 }, 83210, { networkId: 8 }, 422],
+    ['is accepted while no node receives blocks', {}, undefined, { networkId: 7 }, 200],
+    ['is accepted if it states the default', {}, 83210, { networkId: 83210 }, 200],
+    ['is accepted if it restores the default', { networkId: 7 }, 83210, {}, 200],
+    ['is accepted if it restores the ID in use', { networkId: 7 }, 0, { networkId: 0 }, 200],
+    [
+      'that is already stored does not block other edits',
+      { networkId: 7 },
+      83210,
+      { networkId: 7, suspend: true },
+      200,
+    ],
+    ['is accepted during a pause', {}, 83210, { networkId: 7, ...paused }, 200],
+    ['keeps the rollout from being resumed', { networkId: 7, ...paused }, 83210, { networkId: 7 }, 422],
+    ['lets the rollout resume once the nodes use it', { networkId: 7, ...paused }, 7, { networkId: 7 }, 200],
+  ])('%s', async (title, before, networkId, after, expected) => {
+    const example = documents(join(examples, 'consortium.yaml')).find(({ kind }) => kind === 'Consortium')!;
+    const manifest = (spec: object): Manifest =>
+      isolated({ ...example, metadata: { name: 'wrong' }, spec: { ...(example.spec as object), ...spec } }, title);
+    const path = objectPath(manifest({}));
+    const stored = JSON.parse((await api.apply(manifest(before))).text);
+    const recorded = await api.request('PUT', `${path}/status`, { body: { ...stored, status: { networkId } } });
+    const reply = await api.apply(manifest(after));
+    await api.request('DELETE', path);
+    expect([recorded.status, reply.status], reply.text).toEqual([200, expected]);
+    if (expected === 422) expect(JSON.parse(reply.text).details.causes).toMatchObject([{ field: 'spec.networkId' }]);
+  });
+});
+
 test('accepts selectors with structs', async () => {
   const file = 'hsm-signer-policy-selector-unbalanced.yaml';
   const signer = isolated(documents(join(examples, 'invalid', file))[0]!, file);

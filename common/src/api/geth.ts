@@ -9,7 +9,9 @@ export const networkId = rules(integer(0, Number.MAX_SAFE_INTEGER), {
   check: (self) => self !== 1,
 })
   .optional()
-  .describe('Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId.');
+  .describe(
+    'Network ID (--networkid). Peers with different IDs reject each other. Defaults to chainId. It must equal status.networkId, if that is set.',
+  );
 
 export const geth = z
   .strictObject({

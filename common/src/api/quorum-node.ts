@@ -251,8 +251,12 @@ export const quorumNodeStatus = z.object({
   externalUrl,
   address: text(42).optional().describe('Address of the node key, as in the validator set.'),
   nodeId: text(128).optional().describe('Public node key, 128 hex digits.'),
-  peers: integer(0, 100_000).optional().describe('Connected peers.'),
+  peers: integer(0, 100_000).optional().describe('Connected peers. Absent while unknown.'),
   validator: z.boolean().optional().describe('Whether the node is in the validator set of the chain.'),
+  consortiumGeneration: integer(0, Number.MAX_SAFE_INTEGER)
+    .optional()
+    .describe('Generation of the Consortium that this status is based on.'),
+  networkId: integer(0, Number.MAX_SAFE_INTEGER).optional().describe('Network ID of the geth that last responded.'),
   lastBlock: z
     .object({
       number: integer(0, Number.MAX_SAFE_INTEGER).describe('Number of the block.'),
@@ -284,6 +288,10 @@ export const quorumNodeStatus = z.object({
         .describe('Phase of the rollout on this node.'),
       since: text(64).meta({ format: 'date-time' }).describe('Start time of the phase, RFC 3339.'),
       message: text(2048, 0).describe('What the rollout is waiting for, or why it failed.'),
+      goesFirst: z
+        .boolean()
+        .optional()
+        .describe('True while the node restarts before others, because another gateway of its signer was upgraded.'),
       goodRevision: text(253)
         .optional()
         .describe('ControllerRevision of the last configuration with which the node was serving.'),

@@ -16,9 +16,7 @@ export const validatorSelection = listAtomic(
 
 export const validatorSet = listAtomic(z.array(text(42)).max(1024))
   .optional()
-  .describe(
-    "Addresses in the chain's validator set. Present only if a contract selects the validators or spec.validators is omitted.",
-  );
+  .describe("Addresses in the chain's validator set. Absent until a node has reported the set.");
 
 export type ValidatorSelection = NonNullable<z.output<typeof validatorSelection>>;
 

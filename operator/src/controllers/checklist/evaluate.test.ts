@@ -83,6 +83,15 @@ describe('a node that is far behind', () => {
   });
 });
 
+it('holds a validator to its service level after it has lost its entry in spec.validators', () => {
+  const observed = passingObservations();
+  for (const index of [0, 1, 2, 3]) injectFault(observed, { path: `nodes.${index}.status.sealers`, value: '{}' });
+  const reasons = () => fails(observed, 'consortium.sla').map(({ verdict }) => verdict.reason);
+  const declared = reasons();
+  observed.consortium.declared.spec.validators.shift();
+  expect([declared.length, reasons()]).toEqual([4, declared]);
+});
+
 it('a zonal volume has the region of the Kubernetes nodes in its zone', () => {
   const verdicts = (zone: string, region?: string) => {
     const observed = passingObservations();

@@ -86,6 +86,7 @@ const NEEDS_USER_ACTION: ReadonlySet<Reason> = new Set([
   reasons.JoiningNeedsConfirmation,
   reasons.RemovalWouldHalt,
   reasons.VotersUnreachable,
+  reasons.ValidatorUndeclared,
 ]);
 
 /** Requeue delay while a transition is pending. No watch event signals that its block is approaching. */

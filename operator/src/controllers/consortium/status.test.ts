@@ -1,4 +1,5 @@
 import { consortiumStatus } from '@quorum-operator/common/api/consortium.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { extraData } from '@quorum-operator/common/ethereum/genesis.ts';
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
@@ -315,5 +316,71 @@ describe('status', () => {
       ['too many requests', refused(429, 'TooManyRequests')],
       ['a connection failure', new KubeConnectionError('GET /', new Error('refused'))],
     ])('does not report a transient error: %s', (_, error) => expect(failure(error).next).toBeUndefined());
+  });
+});
+
+describe("with the chain's validator set", () => {
+  const addressOf = (name: string) => fixedIdentity(name).address;
+  const set = organizations.map((name) => addressOf(`${name}-validator`));
+  const withoutDelta = consortium().spec.validators.slice(0, 3);
+
+  function running(spec: object = {}, reasons: readonly string[] = [], validatorSet = set): Observation {
+    const four = complete();
+    const { spec: declared } = consortium(spec);
+    const nodes = four.nodes.map((node, index) => {
+      const reason = reasons[index] ?? 'Serving';
+      const conditions = [
+        { type: 'Ready', status: reason === 'Serving' ? 'True' : 'False', reason },
+        { type: 'Sealing', status: 'True' },
+      ];
+      const quorumNode = {
+        metadata: { name: node.name },
+        spec: { organization: node.organization },
+        status: { address: addressOf(node.name), networkId: 83210, peers: 3, conditions },
+      } as QuorumNode;
+      return { ...node, quorumNode, declared: declared.validators.some((entry) => entry.node === node.name) };
+    });
+    return { ...four, nodes, consortium: consortium(spec, status(four)), votes: { set: validatorSet } };
+  }
+
+  it('counts and reports a validator that lost only its entry, until the entry is back', () => {
+    const observation = running({ validators: withoutDelta });
+    const stored = status(observation);
+    expect(stored).toMatchObject({ validatorSet: set, summary: '4 organizations, 4/4 validators ready, 1 undeclared' });
+    for (const type of ['Ready', 'ValidatorsAgreed'])
+      expect(condition(observation, type)).toMatchObject({
+        status: 'False',
+        reason: 'ValidatorUndeclared',
+        message: expect.stringContaining('{organization: delta, node: delta-validator}'),
+      });
+    const restarted = { ...running(), consortium: consortium({}, stored), votes: undefined };
+    expect([condition(restarted, 'Ready')?.reason, condition(restarted, 'ValidatorsAgreed')]).toEqual([
+      'Running',
+      undefined,
+    ]);
+  });
+
+  it('does not report a validator that is being deleted', () => {
+    const observation = running({ validators: withoutDelta });
+    observation.nodes[3]!.quorumNode!.metadata.deletionTimestamp = now.toISOString();
+    expect(condition(observation, 'Ready')?.reason).toBe('Running');
+  });
+
+  it.each<[string, string[], string[]]>([
+    ['3/3 validators ready, 1 declared but not in the set', [], set.slice(0, 3)],
+    ['4/4 validators ready and 1 elsewhere', [], [...set, addressOf('never declared')]],
+    ['2/4 validators ready (1 unknown)', ['DoorUnreachable', 'NoPeers'], set],
+    ['state of 4 validators unknown', Array(4).fill('DoorUnreachable'), set],
+  ])('has the summary "%s"', (summary, reasons, validatorSet) => {
+    expect(status(running({}, reasons, validatorSet)).summary).toBe(`4 organizations, ${summary}`);
+  });
+
+  it.each([
+    [undefined, 'Running'],
+    [83210, 'Running'],
+    [7, 'NetworkIdMismatch'],
+  ])('records the network ID of the nodes, and with spec.networkId %s reports %s', (networkId, reason) => {
+    const observation = running({ networkId });
+    expect([status(observation).networkId, condition(observation, 'Ready')?.reason]).toEqual([83210, reason]);
   });
 });

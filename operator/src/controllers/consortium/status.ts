@@ -4,19 +4,13 @@ import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/errors.ts';
 import { timestamp } from '../../base/timestamp.ts';
+import { declaredIdMismatch, networkIdInUse } from '../../domain/consensus/network-id.ts';
 import { ATTESTATIONS, attestationsCurrent } from '../../domain/directory/attestations.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { type DomainCondition, PROGRESS_CONDITION, reasons } from '../../domain/reasons/consortium.ts';
 import { type ObjectHead, ownedKeys, withRisks } from '../../domain/retention/risks.ts';
 import { VALIDATORS_AGREED } from '../../domain/voting/messages.ts';
-import {
-  getCondition,
-  isTrue,
-  readyFrom,
-  removeCondition,
-  setCondition,
-  type Verdict,
-} from '../../runtime/conditions.ts';
+import { getCondition, readyFrom, removeCondition, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { headline } from '../../runtime/finding.ts';
 import { BREAK_GLASS } from './break-glass.ts';
 import { expiringCas, notYetValidCas, remoteCaExpiries } from './ca-validity.ts';
@@ -41,6 +35,7 @@ import {
 import { rotationMessage } from './rotations.ts';
 import { departedRecords, tenantMessages, tenantRecords, tenantWarnings } from './tenants/status.ts';
 import { TRANSITION_READY, transitionReady, transitionStatus } from './transitions/status.ts';
+import { rolesOnChain, summary, undeclaredMessage, validatorSet } from './validator-set.ts';
 
 /** Conditions that are removed when they no longer apply. */
 const TRANSIENT_CONDITIONS: ReadonlySet<string> = new Set([
@@ -94,6 +89,7 @@ export function statusOf(
     ...transitionRecord(observation, decision),
     validators: validatorRecords(observation),
     validatorSet: validatorSet(observation),
+    networkId: networkId(observation),
     ...records,
     certificates: certificateRecords(observation),
     summary: summary(observation),
@@ -106,9 +102,17 @@ function keySecrets({ organizations, nodes }: Observation): (ObjectHead | undefi
   return [...organizations.map(({ caSecret }) => caSecret), ...unreported.map(({ keySecret }) => keySecret)];
 }
 
-/** The stored condition is kept until the validators have been queried again. */
-export function validatorsAgreed({ consortium, votes }: Observation): DomainCondition | undefined {
-  return votes ? votes.condition : getCondition(consortium.status?.conditions, VALIDATORS_AGREED);
+/** The stored state of the votes is kept until the validators have been queried again. */
+export function validatorsAgreed(observation: Observation): DomainCondition | undefined {
+  const { consortium, votes } = observation;
+  const reason = reasons.ValidatorUndeclared;
+  const stored = getCondition(consortium.status?.conditions, VALIDATORS_AGREED);
+  const voting = votes ? votes.condition : stored?.reason === reason ? undefined : stored;
+  const undeclared = undeclaredMessage(observation);
+  if (undeclared === undefined) return voting;
+  // A vote's message comes last, because it can end with a command.
+  const message = voting ? `${undeclared} ${voting.message}` : undeclared;
+  return { type: VALIDATORS_AGREED, status: 'False', reason, message };
 }
 
 /** Records transitions once the genesis is stored. Keeps the previous records while it is missing. */
@@ -184,6 +188,8 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
   const transition = decision.forks && transitionReady(observation, decision.forks);
   if (transition?.reason === reasons.TransitionMissed)
     return { kind: 'failing', reason: reasons.TransitionMissed, message: transition.message };
+  const mismatch = declaredIdMismatch({ ...observation.consortium, status: { networkId: networkId(observation) } });
+  if (mismatch !== undefined) return { kind: 'stalled', reason: reasons.NetworkIdMismatch, message: mismatch };
   const waiting = hostedValidators(observation).flatMap((node) => notReady(node) ?? []);
   if (waiting.length > 0) {
     const more = waiting.length > MAX_NAMED ? ` (and ${waiting.length - MAX_NAMED} more)` : '';
@@ -193,7 +199,16 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
       message: `Waiting for ${waiting.slice(0, MAX_NAMED).join('; ')}${more}`.replaceAll('.; ', '. '),
     };
   }
+  const undeclared = undeclaredMessage(observation);
+  if (undeclared !== undefined) return { kind: 'failing', reason: reasons.ValidatorUndeclared, message: undeclared };
   return { kind: 'ready', reason: reasons.Running, message: summary(observation) };
+}
+
+function networkId(observation: Observation): ConsortiumStatus['networkId'] {
+  const { consortium, nodes } = observation;
+  const { validators, elsewhere } = rolesOnChain(observation);
+  const hosted = nodes.flatMap(({ quorumNode }) => quorumNode ?? []);
+  return networkIdInUse(hosted, validators.length + elsewhere, consortium.status?.networkId);
 }
 
 function notReady({ namespace, name, quorumNode }: ObservedNode): string | undefined {
@@ -259,8 +274,7 @@ function expiredMessage(expired: readonly string[]): string {
 function validatorRecords(observation: Observation): ConsortiumStatus['validators'] {
   const { spec, status } = observation.consortium;
   return spec.validators.flatMap(({ organization, node, address }): NonNullable<ConsortiumStatus['validators']> => {
-    if (node === undefined)
-      return address === undefined ? [] : [{ organization, address: address.toLowerCase(), ready: false }];
+    if (node === undefined) return address === undefined ? [] : [{ organization, address: address.toLowerCase() }];
     const observed = hostedValidators(observation).find(
       (candidate) => candidate.organization === organization && candidate.name === node,
     );
@@ -273,12 +287,6 @@ function validatorRecords(observation: Observation): ConsortiumStatus['validator
       ? []
       : [{ organization, node, address: known, ready: observed !== undefined && notReady(observed) === undefined }];
   });
-}
-
-/** Records the chain's set where `spec.validators` does not decide it. */
-function validatorSet({ consortium: { spec, status }, votes }: Observation): ConsortiumStatus['validatorSet'] {
-  if (declaresValidators(spec) && !status?.genesis?.validatorSelection) return undefined;
-  return votes?.set?.slice(0, 1024) ?? status?.validatorSet;
 }
 
 function organizationRecords(observation: Observation, decision: Decision): ConsortiumStatus['organizations'] {
@@ -318,20 +326,4 @@ function certificateRecords(observation: Observation): ConsortiumStatus['certifi
 
 function expiry(pem: string): string {
   return timestamp(inspect(pem).notAfter);
-}
-
-function summary(observation: Observation): string {
-  const { spec } = observation.consortium;
-  const validators = hostedValidators(observation);
-  const ready = validators.filter((node) => notReady(node) === undefined).length;
-  const members = observation.nodes.filter((node) => !node.declared);
-  const serving = members.filter((node) => isTrue(node.quorumNode?.status?.conditions, 'Ready')).length;
-  const remote = spec.validators.length - spec.validators.filter(({ node }) => node !== undefined).length;
-  return [
-    `${spec.organizations.length} organizations`,
-    declaresValidators(spec)
-      ? `${ready}/${spec.validators.length - remote} validators ready${remote > 0 ? ` and ${remote} elsewhere` : ''}`
-      : 'validators elsewhere',
-    ...(members.length > 0 ? [`${serving}/${members.length} members ready`] : []),
-  ].join(', ');
 }

@@ -1,5 +1,6 @@
 import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { blockAge, freshBlockLimit } from '../../domain/consensus/block-age.ts';
+import { declaredIdMismatch, networkIdOf } from '../../domain/consensus/network-id.ts';
 import { timingInForce } from '../../domain/consensus/timing-in-force.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import { gethStartedAt } from '../../domain/rollout/other-nodes.ts';
@@ -14,6 +15,12 @@ export function isFresh(observation: Pick<NodeObservation, 'gateway' | 'consorti
   return (
     age !== undefined && consortium !== undefined && age <= freshBlockLimit(consortium, gateway?.status?.blockNumber)
   );
+}
+
+/** Like `isFresh`, but undefined if geth did not report its latest block. */
+export function freshness(observation: Pick<NodeObservation, 'gateway' | 'consortium'>): boolean | undefined {
+  const { reachable, blockTime } = observation.gateway?.status ?? {};
+  return reachable && blockTime !== undefined ? isFresh(observation) : undefined;
 }
 
 /**
@@ -37,6 +44,16 @@ export function rejectedBlocks(observation: NodeObservation): string | undefined
     return `Peers offered blocks after block ${blockNumber}, and geth imported none. The genesis sets no block period, so this node requires ${period} seconds between blocks and rejects faster ones with "invalid timestamp". Set spec.geth.blockPeriodSeconds of the Consortium to the --istanbul.blockperiod of the network.`;
   if (!syncStalled || refusalVerdict(observation)) return undefined;
   return `Peers offered block ${next}, and geth has not imported it for 30 seconds. geth rejects the block, or has lost those peers. Search its log for "BAD BLOCK".`;
+}
+
+/** Explains why the nodes that receive blocks refuse this node as a peer. */
+export function wrongNetworkId({ pod, consortium }: Pick<NodeObservation, 'pod' | 'consortium'>): string | undefined {
+  const [own, inUse] = [networkIdOf(pod), consortium?.status?.networkId];
+  if (!consortium || own === undefined || inUse === undefined || own === inUse) return undefined;
+  const remedy = declaredIdMismatch(consortium)
+    ? `Set spec.networkId of Consortium ${consortium.metadata.name} to ${inUse}.`
+    : 'The pod gets that ID when it restarts.';
+  return `geth runs with network ID ${own}, and its peers reject it because the chain runs on ${inUse}. ${remedy}`;
 }
 
 /** Explains a chain that cannot seal block 1, because too many validators of its genesis are no longer declared. */

@@ -3,6 +3,7 @@ import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts'
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import {
+  demoConsortium,
   NOW,
   nodeStatus,
   observe,
@@ -54,6 +55,8 @@ const cases: [string, NodeObservation, Rollout, string, string][] = [
     'progressing',
     'NodeUnreachable',
   ],
+  ['does not report its peers', observeServing({}, { peers: undefined }), none, 'progressing', 'NodeUnreachable'],
+  ['does not report its block', observeServing({}, { blockTime: undefined }), none, 'progressing', 'NodeUnreachable'],
   ['has no peers', observeServing({}, { peers: 0 }), none, 'progressing', 'NoPeers'],
   [
     'has no recent block',
@@ -171,13 +174,13 @@ describe('status', () => {
     expect(later(305, catchingUp, behind(20)).lastBlock?.number).toBe(1020);
   });
 
-  it('turns conditions Unknown and keeps the last values when the gateway is unreachable', () => {
+  it('turns conditions Unknown and keeps the client version but no peer count when the gateway is unreachable', () => {
     const first = statusOf(observeServing());
     const next = statusOf(
       observeServing({ node: { ...quorumNode(), status: first }, gateway: { at: NOW, error: 'gone' } }),
     );
     expect(condition(next, 'Sealing')?.status).toBe('Unknown');
-    expect(next).toMatchObject({ peers: 3, clientVersion: first.clientVersion });
+    expect([next.peers, next.clientVersion]).toEqual([undefined, first.clientVersion]);
   });
 
   it('keeps the address of a lost key and reports KeyLost', () => {
@@ -270,4 +273,46 @@ describe('a crash loop', () => {
     later.pod!.status!.conditions![0]!.lastTransitionTime = '2026-03-01T13:00:00Z';
     expect(verdictOf(later).reason).toBe('NodeUnreachable');
   });
+});
+
+it('reports what geth did not answer as unknown, and keeps no earlier peer count', () => {
+  const node = { ...quorumNode(), status: statusOf(observeServing()) };
+  const next = statusOf(observeServing({ node }, { peers: undefined, blockTime: undefined }));
+  expect([node.status.peers, next.peers]).toEqual([nodeStatus().peers, undefined]);
+  expect(['PeersConnected', 'Sealing'].map((type) => condition(next, type)?.status)).toEqual(['Unknown', 'Unknown']);
+});
+
+it('drops the message of a wait that is over, although the node is not Ready', () => {
+  const rollout = { phase: 'Waiting', since: NOW.toISOString(), message: 'b is being restarted.' } as const;
+  const node = { ...quorumNode(), status: { rollout } };
+  expect(statusOf(observeServing({ node }, { peers: 0 })).rollout?.message).toBe('');
+});
+
+describe('a geth with network ID 7 and no peers', () => {
+  const cutOff = (networkId: number | undefined, args = ['--networkid', '7']) => {
+    const consortium = { ...demoConsortium({ networkId: 7 }), status: { ...demoConsortium().status, networkId } };
+    return observeServing(
+      { consortium, pod: { ...pod(), spec: { containers: [{ name: 'geth', args }] } } },
+      { peers: 0 },
+    );
+  };
+
+  it('names both IDs if the chain runs on another, also once its rollout has failed', () => {
+    const expected = { reason: 'NetworkIdMismatch', message: expect.stringMatching(/ 7\b.* 83210\b/) };
+    expect(verdictOf(cutOff(83210))).toMatchObject(expected);
+    expect(verdictOf(cutOff(83210), { kind: 'failed', message: '', rolledBack: false })).toMatchObject(expected);
+  });
+
+  it.each([7, undefined])('reports NoPeers if the ID in use is %s', (inUse) => {
+    expect(verdictOf(cutOff(inUse)).reason).toBe('NoPeers');
+  });
+
+  it('records the ID of its pod, also from a script', () => {
+    expect(statusOf(cutOff(83210, ['exec geth --networkid 10 --port 1'])).networkId).toBe(10);
+  });
+});
+
+it('records the generation of the Consortium that it has seen', () => {
+  const consortium = { ...demoConsortium(), metadata: { ...demoConsortium().metadata, generation: 5 } };
+  expect(statusOf(observeServing({ consortium })).consortiumGeneration).toBe(5);
 });

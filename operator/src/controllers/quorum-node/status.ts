@@ -1,8 +1,10 @@
+import { declaredNetworkId } from '@quorum-operator/common/api/network-id.ts';
 import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
 import { isRestartRequested } from '@quorum-operator/common/api/restart-request.ts';
 import { enodeUrl } from '@quorum-operator/common/ethereum/node-key.ts';
 import { timestamp } from '../../base/timestamp.ts';
 import { freshBlockLimit } from '../../domain/consensus/block-age.ts';
+import { networkIdOf } from '../../domain/consensus/network-id.ts';
 import { withIssuerKeysCondition } from '../../domain/gateway/issuer-status.ts';
 import { withExposedCondition } from '../../domain/gateway-exposure/status.ts';
 import { certificatesValid } from '../../domain/pki/condition.ts';
@@ -26,7 +28,15 @@ import {
 import { headline } from '../../runtime/finding.ts';
 import { type Finding, requestedGenesis } from './decide.ts';
 import { externalEndpoint } from './exposure.ts';
-import { absentGenesisValidators, expectedPeers, isFresh, proposesNothing, rejectedBlocks } from './health.ts';
+import {
+  absentGenesisValidators,
+  expectedPeers,
+  freshness,
+  isFresh,
+  proposesNothing,
+  rejectedBlocks,
+  wrongNetworkId,
+} from './health.ts';
 import { integrityConditions } from './health-integrity.ts';
 import type { NodeObservation } from './observation.ts';
 import {
@@ -73,6 +83,8 @@ export function verdict(observation: NodeObservation, findings: readonly Finding
       rollout.rolledBack && !observation.statefulSet
         ? ' The StatefulSet with the previous configuration was deleted. Correct the spec to recreate it.'
         : '';
+    const cause = wrongNetworkId(observation);
+    if (cause) return { kind: 'stalled', reason: reasons.NetworkIdMismatch, message: cause };
     return { kind: 'stalled', reason, message: rollout.message + lost };
   }
   if (observation.heldFor) {
@@ -145,17 +157,29 @@ function gatewayVerdict(observation: NodeObservation): Verdict | undefined {
       `The gateway cannot reach geth: ${status.upstreamError ?? 'no reason given'}.`,
     );
   }
+  if (status.peers === undefined || freshness(observation) === undefined) {
+    const missing = status.peers === undefined ? 'peers' : 'latest block';
+    return progressing(reasons.NodeUnreachable, `geth did not report its ${missing} to the gateway.`);
+  }
   const expected = expectedPeers(observation).length;
+  const wrongId = wrongNetworkId(observation);
+  if (wrongId) return failing(reasons.NetworkIdMismatch, wrongId);
   const absent = absentGenesisValidators(observation);
   if (absent) return failing(reasons.GenesisValidatorsAbsent, absent);
   const rejected = rejectedBlocks(observation);
   if (rejected) return failing(reasons.BlocksRejected, rejected);
   const held = sealingHeld(observation);
   if (held) return held;
-  if (expected > 0 && (status.peers ?? 0) === 0) {
-    const hint = consortium?.spec.genesis.import
-      ? ` Peers reject a node with a different network ID. This node uses ${consortium.spec.networkId ?? consortium.spec.chainId} (spec.networkId of the Consortium).`
-      : '';
+  if (expected > 0 && status.peers === 0) {
+    // Without a node that receives blocks, nothing in this cluster shows which ID the peers use.
+    const isUnproved = consortium !== undefined && consortium.status?.networkId === undefined;
+    const hint =
+      isUnproved &&
+      (consortium.spec.genesis.import ||
+        consortium.spec.networkId !== undefined ||
+        consortium.spec.organizations.some(({ hosted }) => !hosted))
+        ? ` Peers reject a node with a different network ID. This node uses ${networkIdOf(pod) ?? declaredNetworkId(consortium)} (spec.networkId of the Consortium).`
+        : '';
     return (
       refusalVerdict(observation) ??
       progressing(
@@ -267,7 +291,9 @@ export function status(
       externalEnode:
         identity && external.kind === 'known' ? enodeUrl(identity.publicKey, external.host, external.port) : undefined,
       externalUrl: observation.exposure ? observation.exposure.url : previous?.externalUrl,
-      peers: observed?.peers ?? previous?.peers,
+      peers: observed?.peers,
+      consortiumGeneration: observation.consortium?.metadata.generation,
+      networkId: (observed && networkIdOf(pod)) ?? previous?.networkId,
       validator: observed?.isValidator ?? previous?.validator,
       lastBlock: lastBlock(observation, result.kind === 'ready' && !rejected),
       image: running.image ?? previous?.image,
@@ -355,7 +381,7 @@ function domainConditions(observation: NodeObservation): Domain[] {
   const expected = expectedPeers(observation).length;
   add(
     'PeersConnected',
-    observed && (expected === 0 || (observed.peers ?? 0) > 0),
+    observed?.peers === undefined ? undefined : expected === 0 || observed.peers > 0,
     [
       reasons.Connected,
       expected === 0 ? 'No other node is known.' : `At least one of ${expected} other nodes is connected.`,
@@ -370,7 +396,7 @@ function domainConditions(observation: NodeObservation): Domain[] {
   );
   add(
     'Sealing',
-    observed && isFresh(observation) && !proposesNothing(observation),
+    freshness(observation) && !proposesNothing(observation),
     [reasons.RecentBlocks, 'New blocks are arriving.'],
     observed && isFresh(observation)
       ? [reasons.NotProposing, 'New blocks are arriving, but this validator is not proposing any.']

@@ -157,14 +157,15 @@ function rolloutVerdict(rollout: Rollout): Verdict | undefined {
 }
 
 function serving(observation: TesseraObservation): Verdict {
-  const peers = peerCount(observation) ?? 0;
+  const peers = peerCount(observation);
+  const configured = peers === undefined ? '' : ` Configured with ${peers} Tessera ${peers === 1 ? 'peer' : 'peers'}.`;
   const { current, decrypting } = keysInUse(observation);
   const keys = `${current.length} ${current.length === 1 ? 'key' : 'keys'}`;
   const others = decrypting.length > 0 ? ` and ${decrypting.length} for decryption only` : '';
   return {
     kind: 'ready',
     reason: reasons.Serving,
-    message: `Serving with ${keys}${others}. Configured with ${peers} Tessera ${peers === 1 ? 'peer' : 'peers'}.`,
+    message: `Serving with ${keys}${others}.${configured}`,
   };
 }
 

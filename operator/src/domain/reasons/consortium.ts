@@ -49,6 +49,10 @@ export const reasons = {
   /** A Service has no address yet. */
   AddressPending: 'AddressPending',
   ValidatorsNotReady: 'ValidatorsNotReady',
+  /** A QuorumNode is in the chain's validator set, and `spec.validators` omits it. */
+  ValidatorUndeclared: 'ValidatorUndeclared',
+  /** The spec declares a network ID other than the one on which the nodes receive blocks. */
+  NetworkIdMismatch: 'NetworkIdMismatch',
 
   CertificatesValid: 'CertificatesValid',
   CertificateExpiring: 'CertificateExpiring',

@@ -74,6 +74,8 @@ export const reasons = {
   StatusUnreadable: 'StatusUnreadable',
   NodeUnreachable: 'NodeUnreachable',
   NoPeers: 'NoPeers',
+  /** geth runs with a network ID other than the one on which the other nodes receive blocks. */
+  NetworkIdMismatch: 'NetworkIdMismatch',
   /** The chain is at block 0, and too few validators of its genesis are still declared to seal block 1. */
   GenesisValidatorsAbsent: 'GenesisValidatorsAbsent',
   /** The latest block is too old: the chain has halted, or the node is cut off from it. */

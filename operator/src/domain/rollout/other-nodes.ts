@@ -1,6 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { validatorCount } from '@quorum-operator/common/api/validator-set.ts';
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
 import type { ContainerStatus, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { type Caches, isAccepted } from '../directory/accepted.ts';
@@ -48,8 +49,9 @@ export function onlyGatewayCrashes(pod: Pod | undefined): boolean {
   return crash?.container === GATEWAY && crash.repeats;
 }
 
-/** Whether the Consortium declares a single validator, and no node outside this cluster. */
-export function declaresOneNode({ spec: { validators, organizations } }: Consortium): boolean {
+/** Whether the Consortium declares a single validator, the chain has no other, and no node is outside this cluster. */
+export function declaresOneNode(consortium: Consortium): boolean {
+  const { validators, organizations } = consortium.spec;
   const isLocal = organizations.every(({ hosted, remote }) => hosted && !remote);
-  return isLocal && validators.length === 1 && validators[0]?.node !== undefined;
+  return isLocal && validators.length === 1 && validatorCount(consortium) === 1 && validators[0]?.node !== undefined;
 }

@@ -74,6 +74,29 @@ const unreadable: RolloutInput = {
 const unreadableAndHalted: RolloutInput = { ...unreadable, seals: { ...seals, isStale: true } };
 
 const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 'wait', string?][] = [
+  [
+    'does not let two Members in the validator set wait for each other',
+    { ...validator, role: 'Member', ...one('b', 'Member', { due: true, inValidatorSet: true }) },
+    'restart',
+  ],
+  [
+    'restarts a standby validator before one in the set',
+    { ...validator, ...one('e', 'Validator', { due: true, inValidatorSet: false }) },
+    'wait',
+    'member e',
+  ],
+  [
+    'keeps a running pod whose successor would get a wrong network ID',
+    { ...member, wrongNetworkId: 'ID 7' },
+    'wait',
+    'ID 7',
+  ],
+  [
+    'refuses to evict a pod whose successor would get a wrong network ID',
+    { ...member, pod: current, cordoned: 'worker', wrongNetworkId: 'ID 7' },
+    'wait',
+    'ID 7',
+  ],
   ['does nothing without a pod', { ...validator, pod: undefined }, 'none'],
   ['replaces an unreadable validator while another unreadable one proposes', unreadable, 'restart'],
   [
@@ -177,13 +200,13 @@ const cases: [string, RolloutInput, 'none' | 'underway' | 'restart' | 'drain' | 
   ],
   [
     'holds a member for a node that goes first',
-    { ...member, ...one('b', 'Validator', { goesFirst: true }) },
+    { ...member, ...one('b', 'Validator', { due: true, goesFirst: true }) },
     'wait',
     'node b',
   ],
   [
     'drains a member although another node goes first',
-    { ...member, pod: current, cordoned: 'worker', ...one('b', 'Validator', { goesFirst: true }) },
+    { ...member, pod: current, cordoned: 'worker', ...one('b', 'Validator', { due: true, goesFirst: true }) },
     'drain',
   ],
   [

@@ -1,4 +1,5 @@
 import { faultTolerance, quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
+import { compareStages, restartsAsValidator, type Stage, stageOf } from './order.ts';
 
 /** Lets the user allow a restart that may halt the chain. With fewer than four validators, any restart may. */
 export const ALLOW_HALT_ANNOTATION = 'quorum-operator.io/allow-halt';
@@ -51,6 +52,8 @@ export interface RolloutInput {
   readonly copyFor?: string | undefined;
   /** Describes a deleted claim that would be lost with the pod. */
   readonly terminatingClaim?: string | undefined;
+  /** Explains that a new pod would get a network ID that its peers reject. */
+  readonly wrongNetworkId?: string | undefined;
   /** The setting that pauses the rollout. */
   readonly paused?: string | undefined;
   /** Whether the node is in the validator set. Undefined while no gateway responds. */
@@ -77,8 +80,10 @@ export interface RolloutInput {
   readonly images?: string | undefined;
   /** Another node that failed with the desired images. While set, this node keeps its last working template. */
   readonly keptFor?: string | undefined;
-  /** Another node that holds the consortium's rollout lock, and why. */
+  /** Another node that holds the consortium's rollout lock. */
   readonly lockedBy?: string | undefined;
+  /** The state of that node, such as `is being evicted`. Defaults to `is being restarted`. */
+  readonly holderState?: string | undefined;
   /** Name of a restarting Tessera that this node or another gateway of its signer needs. */
   readonly restartingTessera?: string | undefined;
   /** A newer gateway of the node's signer is running, so this node's gateway may be unable to sign. */
@@ -119,6 +124,8 @@ export type Rollout =
       readonly paused?: boolean | undefined;
       /** The node is next, and its clients may be unable to sign until it restarts. */
       readonly isUrgent?: boolean | undefined;
+      /** The node restarts before those of other stages. */
+      readonly goesFirst?: boolean | undefined;
       /** The pod is up to date, and the wait concerns a drain. */ readonly drain?: boolean | undefined;
     }
   /** The node fails to start with its newest configuration. */
@@ -131,7 +138,7 @@ const wait = (message: string): Rollout => ({ kind: 'wait', message });
  *
  * - A pod with a Terminating claim is never stopped.
  * - A pod whose geth is not running may be replaced at any time, unless the new images failed on another node.
- * - A running pod stops only under the consortium's lock.
+ * - A running pod stops only under the consortium's lock, and only if its successor gets the chain's network ID.
  * - Members restart first, so that a bad image does not stop a validator.
  * - Once one gateway of a signer has a new image, the signer's other nodes are next, even if they are validators.
  * - A sealing validator stops only if every validator, in any cluster, proposed one of the latest blocks.
@@ -143,7 +150,9 @@ export function rollout(input: RolloutInput): Rollout {
   const decision = decideStop(input);
   if (decision.kind === 'none' && input.pod && input.keptFor !== undefined)
     return wait(failedImagesMessage(input.keptFor));
-  return decision.kind === 'wait' && input.pod?.revision === 'current' ? { ...decision, drain: true } : decision;
+  if (decision.kind !== 'wait') return decision;
+  if (input.pod?.revision === 'current') return { ...decision, drain: true };
+  return input.isSuperseded ? { ...decision, goesFirst: true } : decision;
 }
 
 function decideStop(input: RolloutInput): Rollout {
@@ -160,18 +169,25 @@ function decideStop(input: RolloutInput): Rollout {
         : { kind: 'drain', uid: pod.uid, why, kubeNode: cordoned! };
   if (input.paused !== undefined) return { kind: 'wait', message: `${input.paused} is true.`, paused: true };
   if (input.terminatingClaim) return wait(input.terminatingClaim);
+  if (input.wrongNetworkId && pod.running) return wait(input.wrongNetworkId);
   const suspect = pod.revision === 'outdated' ? failedBefore(input) : undefined;
   if (suspect) return wait(failedImagesMessage(suspect));
   if (!pod.running) return stopBecause('geth is not running, so stopping the pod is safe');
   if (input.restartingTessera) return wait(tesseraRestartingMessage(input.restartingTessera));
   if (input.lockedBy) {
-    const message = `${input.lockedBy} is being restarted, and the nodes of a consortium restart one at a time.`;
+    const message = `${input.lockedBy} ${input.holderState ?? 'is being restarted'}, and the nodes of a consortium restart one at a time.`;
     return { kind: 'wait', message, ...(input.isSuperseded && { isUrgent: true }) };
   }
-  const first = pod.revision === 'outdated' && !input.isSuperseded && input.others.find(({ goesFirst }) => goesFirst);
+  const first = nodeAhead(input, 'Signer');
   if (first) return wait(`node ${first.name} restarts first, because another gateway of its signer has been upgraded.`);
-  const isValidator = input.inValidatorSet ?? input.role === 'Validator';
-  return isValidator ? validatorRollout(input, stopBecause) : memberRollout(input, stopBecause);
+  return restartsAsValidator(input) ? validatorRollout(input, stopBecause) : memberRollout(input, stopBecause);
+}
+
+/** Finds a node of the given stage that must restart before this one. The order does not apply to drains and copies. */
+function nodeAhead(input: RolloutInput, stage: Stage): OtherNode | undefined {
+  if (input.pod?.revision !== 'outdated') return undefined;
+  const own = { ...input, goesFirst: input.isSuperseded };
+  return input.others.find((other) => other.due && stageOf(other) === stage && compareStages(other, own) < 0);
 }
 
 export const tesseraRestartingMessage = (name: string) => `TesseraNode ${name} is restarting.`;
@@ -185,7 +201,7 @@ export function failedBefore({ others, images }: Pick<RolloutInput, 'others' | '
 const failedImagesMessage = (other: string) => `${other} failed to start with the same images. See its conditions.`;
 
 function memberRollout(input: RolloutInput, stopBecause: (why: string) => Rollout): Rollout {
-  const busy = input.others.find((other) => other.role === 'Member' && other.terminating);
+  const busy = input.others.find((other) => !restartsAsValidator(other) && other.terminating);
   return busy
     ? wait(`member ${busy.name} is stopping, and members restart one at a time.`)
     : stopBecause('no other member is restarting');
@@ -203,8 +219,7 @@ function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rol
       ? stopBecause('the node has no recent block')
       : wait('the node has only just stopped receiving blocks, and the other nodes may be affected too.');
   }
-  const members =
-    pod?.revision === 'outdated' && !input.isSuperseded && others.find((other) => other.role === 'Member' && other.due);
+  const members = nodeAhead(input, 'Member');
   if (members) return wait(`member ${members.name} is also outdated, and members restart before validators.`);
   const isRepair = (input.onlyGatewayCrashes || input.unreadable) && pod?.revision === 'outdated';
   if (!seals) {

@@ -21,7 +21,9 @@ function verify({ name, declared }: OrganizationObservation, observed: Observati
   if (nodes.length === 0) return notApplicable('the organization has no node in this cluster');
   const status = readAll(nodes, (node) => node.status, 'the list of peers');
   if (!status.known) return status.verdict;
-  const evidence = listed(status.value.map(({ of, value }) => `peers of ${of.name}: ${value.peerIds?.length ?? 0}`));
+  const evidence = listed(
+    status.value.map(({ of, value }) => `peers of ${of.name}: ${value.peerIds?.length ?? 'unknown'}`),
+  );
   const unreachable = status.value
     .filter(({ value }) => !value.reachable && value.peerIds === undefined)
     .map(({ of }) => of);

@@ -13,7 +13,7 @@ import {
 import type { Observations, OrganizationObservation } from '../observations.ts';
 import { unknownIfSilent } from '../silence.ts';
 import { settingsOf } from './client-metrics.ts';
-import { addressOf, atHead, readAll } from './lookups.ts';
+import { addressOf, atHead, readAll, reported } from './lookups.ts';
 
 export const consortiumSla: Control = {
   id: 'consortium.sla',
@@ -92,12 +92,19 @@ interface Validator {
   readonly address: string | undefined;
 }
 
-/** Returns the organization's validators that run in this cluster or have a declared address. */
+/** Returns the organization's validators that have a declared address, or run in this cluster and are declared or in the set. */
 function validatorsOf(organization: string, observed: Observations): Validator[] {
-  return observed.consortium.declared.spec.validators.flatMap(({ organization: of, node: name = '', address }) => {
-    if (of !== organization) return [];
-    if (address !== undefined) return [{ name, address: address.toLowerCase() }];
-    const node = observed.nodes.find((one) => one.organization === organization && one.name === name);
-    return node === undefined ? [] : [{ name, address: addressOf(node) }];
-  });
+  const declared = observed.consortium.declared.spec.validators.flatMap(
+    ({ organization: of, node: name = '', address }) => {
+      if (of !== organization) return [];
+      if (address !== undefined) return [{ name, address: address.toLowerCase() }];
+      const node = observed.nodes.find((one) => one.organization === organization && one.name === name);
+      return node === undefined ? [] : [{ name, address: addressOf(node) }];
+    },
+  );
+  const undeclared = observed.nodes
+    .filter((node) => node.organization === organization && reported(node).validators?.includes(addressOf(node) ?? ''))
+    .map((node) => ({ name: node.name, address: addressOf(node) }))
+    .filter(({ address }) => !declared.some((one) => one.address === address));
+  return [...declared, ...undeclared];
 }

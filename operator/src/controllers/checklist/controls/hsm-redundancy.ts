@@ -85,7 +85,8 @@ function bestReplication(observed: readonly ReplicationObservation[]): Replicati
 function formatReplication(observed: ReplicationObservation | undefined): string {
   if (observed === undefined) return 'replication status unknown';
   const { connected, following, lagBytes } = observed;
-  if (following > 0) return `streaming replicas: ${following}, smallest lag: ${lagBytes ?? 0} bytes`;
+  if (following > 0)
+    return `streaming replicas: ${following}, smallest lag: ${lagBytes === undefined ? 'unknown' : `${lagBytes} bytes`}`;
   return connected > 0
     ? `connected replicas: ${connected}, lag unknown (grant pg_monitor to the database user)`
     : 'no replica is connected';

@@ -20,7 +20,7 @@ export function transitionMetrics(registry: Registry, consortiums: () => readonl
   perConsortium(
     'quorum_transition_missing_nodes',
     'Number of nodes and organizations that lack any accepted transition, or still have a removed one',
-    (status) => status?.transitions && (status.chainConfiguration?.missing.length ?? 0),
+    (status) => status?.transitions && status.chainConfiguration?.missing.length,
   );
   perConsortium(
     'quorum_transition_next_block',

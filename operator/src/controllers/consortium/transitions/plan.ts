@@ -1,9 +1,12 @@
+import { declaresValidators } from '@quorum-operator/common/api/validator-selection.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { type ChainConfiguration, type ForkRecord, forkBlocks, withForks } from '../../../domain/consensus/forks.ts';
 import { rejectedBy } from '../../../domain/consensus/rejected-block.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
+import type { Network } from '../../../domain/rollout/pace.ts';
 import type { KnownGenesis } from '../genesis-source.ts';
 import { genesisHolders, type Observation } from '../observation.ts';
+import { rolesOnChain, validatorSet } from '../validator-set.ts';
 import { configurationName } from './config-map.ts';
 import { decideForks, type ForkDecision, forkRecords } from './decide.ts';
 import { type ChainEvidence, withOutcomes } from './outcome.ts';
@@ -38,9 +41,7 @@ export function planForks(observation: Observation, genesis: KnownGenesis): Fork
     old: !isNew(observation, genesis),
     network: {
       ...timingInForce(consortium, head ?? 0, genesis.consensus),
-      validators: consortium.spec.validators.length,
-      takesTurns: consortium.spec.validators.some(({ address }) => address !== undefined),
-      members: nodes.filter(({ quorumNode, declared }) => quorumNode !== undefined && !declared).length,
+      ...nodesToRestart(observation),
     },
   });
   const { name } = consortium.metadata;
@@ -50,15 +51,27 @@ export function planForks(observation: Observation, genesis: KnownGenesis): Fork
   return { ...decision, records, rejected, configuration, configMap, reported, head };
 }
 
-function evidenceOf({ consortium, nodes }: Observation, genesis: KnownGenesis): ChainEvidence {
+/** A declared validator that is not in the set counts as a validator, because it may be voted in during the rollout. */
+function nodesToRestart(observation: Observation): Pick<Network, 'validators' | 'members' | 'takesTurns'> {
+  const { spec } = observation.consortium;
+  const { validators, joining, members, elsewhere } = rolesOnChain(observation);
+  const hosted = validators.length + joining.length;
+  const declared = spec.validators.filter(({ address }) => address !== undefined).length;
+  // Members alone do not wait for the validators that others run.
+  const remote = declaresValidators(spec) || hosted > 0 ? Math.max(declared, elsewhere) : 0;
+  return { validators: hosted + remote, members: members.length, takesTurns: remote > 0 };
+}
+
+function evidenceOf(observation: Observation, genesis: KnownGenesis): ChainEvidence {
+  const { consortium, nodes } = observation;
   const { spec } = consortium;
   return {
     nodes: nodes.map(({ quorumNode, declared }) => ({
       validator: quorumNode?.status?.validator ?? declared,
       reports: quorumNode?.status?.transitions,
     })),
-    // A Consortium that only hosts members declares no validators. One stands for all of them.
-    remoteValidators: spec.validators.length === 0 ? 1 : spec.validators.filter(({ address }) => address).length,
+    // Until a node reports the set, one validator stands for all that a Consortium does not declare.
+    remoteValidators: declaresValidators(spec) || validatorSet(observation) ? rolesOnChain(observation).elsewhere : 1,
     periodBefore: (block, earlier) =>
       timingInForce({ spec, status: { transitions: [...earlier] } }, block - 1, genesis.consensus).blockPeriodSeconds,
   };

@@ -2,7 +2,7 @@ import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts
 import { createCa } from '@quorum-operator/common/formats/x509.ts';
 import { Registry } from 'prom-client';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { consortium, now, observe, quorumNode } from '../../../../test/consortium/testing.ts';
+import { consortium, fixedIdentity, now, observe, quorumNode } from '../../../../test/consortium/testing.ts';
 import { forkDigest } from '../../../domain/consensus/forks.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import { getCondition } from '../../../runtime/conditions.ts';
@@ -270,4 +270,15 @@ describe('the effective block timing', () => {
   it('uses the slowest values when the block number is unknown', () => {
     expect(timingInForce(of)).toMatchObject({ blockPeriodSeconds: 5, requestTimeoutSeconds: 10 });
   });
+});
+
+it("leaves time to restart the chain's validators before a transition, whether or not they are declared", () => {
+  const declared = network(10, () => 'old');
+  const set = declared.nodes.map(({ name }) => fixedIdentity(name).address);
+  const margin = (observation: Observation) => decide(observation).forks!.margin;
+  const nodes = declared.nodes.map((node, index) => ({ ...node, declared: index < 3 }));
+  const three = consortium({ transitions: [transition], validators: declared.consortium.spec.validators.slice(0, 3) });
+  const undeclared = { ...declared, nodes, consortium: three };
+  expect(margin(undeclared)).toBeLessThan(margin(declared));
+  expect(margin({ ...undeclared, votes: { set } })).toBe(margin(declared));
 });

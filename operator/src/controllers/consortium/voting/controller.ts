@@ -59,8 +59,11 @@ export function validatorsController(deps: ControllerDeps, votes: RemoteValidato
     log: deps.log,
     now: deps.now,
     metrics: deps.client.metrics,
-    // Once a deleted QuorumNode is gone, this controller takes over any remaining vote.
-    watches: [{ informer: nodes, keys: consortiumOfDeleted }],
+    watches: [
+      // Once a deleted QuorumNode is gone, this controller takes over any remaining vote.
+      { informer: nodes, keys: consortiumOfDeleted },
+      { informer: nodes, keys: (node: QuorumNode) => consortiumOfChangedSet(node, votes) },
+    ],
     reconcile: async (key, { log }) => {
       const consortium = consortiums.get(key);
       return consortium ? votes.reconcile(consortium, log) : votes.forget(key.name);
@@ -70,6 +73,13 @@ export function validatorsController(deps: ControllerDeps, votes: RemoteValidato
 
 function consortiumOfDeleted({ metadata, spec }: QuorumNode): Key[] {
   return metadata.deletionTimestamp === undefined ? [] : [{ name: spec.consortiumRef.name }];
+}
+
+/** A node that contradicts the known validator set has the set read again, so that the counts follow a vote at once. */
+function consortiumOfChangedSet({ spec, status }: QuorumNode, votes: RemoteValidatorVotes): Key[] {
+  const { name } = spec.consortiumRef;
+  if (status?.validator === undefined || status.address === undefined) return [];
+  return votes.state(name)?.set?.includes(status.address.toLowerCase()) === status.validator ? [] : [{ name }];
 }
 
 /** Keeps only what it reports. Each reconcile derives the pending votes from the nodes, the spec and the directory. */

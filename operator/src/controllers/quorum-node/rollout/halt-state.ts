@@ -1,6 +1,7 @@
 import { blockAge, freshBlockLimit } from '../../../domain/consensus/block-age.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import { allNodes } from '../../../domain/directory/directory.ts';
+import { restartsAsValidator } from '../../../domain/rollout/order.ts';
 import { gethStartedAt } from '../../../domain/rollout/other-nodes.ts';
 import type { RolloutInput } from '../../../domain/rollout/rules.ts';
 import type { NodeObservation } from '../observation.ts';
@@ -29,9 +30,7 @@ export function haltState(
   const own = node.status?.address?.toLowerCase();
   const starts = [
     pod && gethStartedAt(pod),
-    ...others
-      .filter(({ restarting, inValidatorSet, role }) => !restarting && (inValidatorSet ?? role === 'Validator'))
-      .map(({ startedAt }) => startedAt),
+    ...others.filter((other) => !other.restarting && restartsAsValidator(other)).map(({ startedAt }) => startedAt),
   ].flatMap((start) => start?.getTime() ?? []);
   const age = blockAge(gateway?.status);
   return {

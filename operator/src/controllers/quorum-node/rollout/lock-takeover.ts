@@ -24,7 +24,8 @@ export function replaceableHolder(
   const failed = node?.status?.rollout?.failed !== undefined && !isOutdated;
   const address = node?.status?.address?.toLowerCase() ?? '';
   const isNew = observation.gateway?.status?.validators?.includes(address) === false && !node?.status?.validator;
-  const passes = failed && (node?.spec.role === 'Member' || isNew || isReverting(observation));
+  const isMember = node?.spec.role === 'Member' && !node.status?.validator;
+  const passes = failed && (isMember || isNew || isReverting(observation));
   const pod = node && informers.of(PODS).get({ ...keyOf(node), name: `${node.metadata.name}-0` });
   const evictable =
     holder.purpose === 'Drain' && isBudgetOpen(informers.of(PODDISRUPTIONBUDGETS).get(parseKey(holder.node)));

@@ -5,13 +5,14 @@ import { freshBlockLimit } from '../../../domain/consensus/block-age.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { GatewayTarget } from '../../../domain/gateway-client/client.ts';
 import { restartNeedsBlocks } from '../../../domain/rollout/contract-changes.ts';
+import { restartsAsValidator } from '../../../domain/rollout/order.ts';
 import { nodesOf } from '../../../domain/rollout/other-nodes.ts';
 import { ranForWholeWindow } from '../../../domain/rollout/pace.ts';
 import type { SealsObservation, Turn } from '../../../domain/rollout/rules.ts';
 import { readSeals, type Seals, sealWindow, silenceCounts, silentValidators } from '../../../domain/rollout/seals.ts';
 import { turnOf } from '../../../domain/rollout/stop-turns.ts';
 import { gatewayTarget } from '../../../domain/workload/pod-status/gateway-target.ts';
-import { isFresh } from '../health.ts';
+import { freshness } from '../health.ts';
 import type { NodeObservation } from '../observation.ts';
 
 /** Reads the recent proposers from the node's own gateway, or else from any other hosted node. */
@@ -19,9 +20,9 @@ export async function readProposers(
   deps: ControllerDeps,
   observation: NodeObservation,
 ): Promise<SealsObservation | undefined> {
-  const { node, others, consortium, gateway } = observation;
+  const { node, others, consortium } = observation;
   const { informers, gateways } = deps;
-  const halted = gateway?.status?.reachable === true && !isFresh(observation);
+  const halted = freshness(observation) === false;
   const all = nodesOf(informers, node.spec.consortiumRef.name);
   const own = all.filter(({ metadata }) => metadata.uid === node.metadata.uid);
   const targets = [...own, ...all.filter((other) => !own.includes(other))].flatMap(
@@ -42,8 +43,7 @@ export async function readProposers(
       isStale: consortium && deps.now().getTime() / 1000 - seals.headTime > freshBlockLimit(consortium, seals.head),
       ownSilent: window >= sealWindow(seals.validators.length) && silent.includes(address),
       startedRecently: others.find(
-        ({ role, startedAt }) =>
-          role === 'Validator' && startedAt !== undefined && !ranForWholeWindow(seals, startedAt),
+        (other) => restartsAsValidator(other) && other.startedAt && !ranForWholeWindow(seals, other.startedAt),
       )?.name,
       needsBlocks:
         mayHalt && consortium ? await restartNeedsBlocks(gateways, target, consortium, seals.head) : undefined,

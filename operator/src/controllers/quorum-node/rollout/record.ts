@@ -28,7 +28,10 @@ export function rolloutRecord(
   // A pod that restarts by itself does not start a rollout.
   const isHeld = rejected && decision.kind === 'none';
   const wasHeld = before?.message === REJECTED;
-  if (before && !ready && decision.kind === 'none' && !isHeld && !wasHeld) return before;
+  if (before && !ready && decision.kind === 'none' && !isHeld && !wasHeld) {
+    // Only a failure's message stays true. Any other describes a step that is over.
+    return before.phase === 'Failed' || before.phase === 'RolledBack' ? before : { ...before, message: '' };
+  }
   const { phase, message } = isHeld ? ({ phase: 'Waiting', message: REJECTED } as const) : phaseOf(decision);
   const revision = pod?.metadata.labels?.['controller-revision-hash'];
   const goodRevision = ready && decision.kind === 'none' && revision ? revision : before?.goodRevision;
@@ -38,6 +41,7 @@ export function rolloutRecord(
     phase,
     since: same ? before.since : timestamp(now),
     message: message.slice(0, 2048),
+    ...(decision.kind === 'wait' && decision.goesFirst ? { goesFirst: true } : {}),
     ...(goodRevision ? { goodRevision } : {}),
     ...(failed ? { failed } : {}),
   };

@@ -1,7 +1,9 @@
+import { validatorCount } from '@quorum-operator/common/api/validator-set.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { timingInForce } from '../../../domain/consensus/timing-in-force.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import type { ConsortiumLock, LockHolder } from '../../../domain/rollout/consortium-lock.ts';
+import { restartsAsValidator } from '../../../domain/rollout/order.ts';
 import { gethStartedAt } from '../../../domain/rollout/other-nodes.ts';
 import { turnSeconds } from '../../../domain/rollout/pace.ts';
 import { lacksTessera } from '../../../domain/rollout/paired-stops.ts';
@@ -37,7 +39,10 @@ export async function evaluateReplacement(
   const since = gethRestartedAt ?? stopped;
   const secondsSince = (time: number) => (deps.now().getTime() - time) / 1000;
   const status = observation.gateway?.status;
-  const inSet = status?.isValidator ?? node.spec.role === 'Validator';
+  const inSet = restartsAsValidator({
+    role: node.spec.role,
+    inValidatorSet: status?.isValidator ?? (node.status?.validator || undefined),
+  });
   const ready = podIsReady(pod);
   const fresh = isFresh(observation);
   return successor({
@@ -110,8 +115,5 @@ async function blocksSince(
 function deadlineOf({ node, consortium }: NodeObservation, { fromBlock }: LockHolder): number {
   const { progressDeadlineSeconds } = node.spec.rollout;
   if (!consortium || fromBlock === undefined) return progressDeadlineSeconds;
-  return Math.max(
-    progressDeadlineSeconds,
-    2 * turnSeconds(consortium.spec.validators.length, timingInForce(consortium)),
-  );
+  return Math.max(progressDeadlineSeconds, 2 * turnSeconds(validatorCount(consortium), timingInForce(consortium)));
 }

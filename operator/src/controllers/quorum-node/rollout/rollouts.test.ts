@@ -2,7 +2,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { PodDisruptionBudget } from '@quorum-operator/common/kube/manifests.ts';
-import { PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/resources.ts';
+import { NODES, PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import type { ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { describe, expect, it } from 'vitest';
 import { unchanged } from '../../../../test/kube/preconditions.ts';
@@ -132,6 +132,74 @@ describe('a failed validator that holds the lock', () => {
     const echo = { name: 'echo-validator', namespace: 'demo-echo', ...state, address, rolloutFailed };
     const others = [...observation.others, echo];
     expect(await new Rollouts(deps, lock).step({ ...observation, others }, false)).toMatchObject({ kind });
+  });
+});
+
+describe("a stop that is decided by the chain's validator set", () => {
+  const running = pod({ geth: { state: { running: { startedAt: '2026-03-01T10:00:00Z' } } } });
+  const stops: [string, Partial<NodeObservation>][] = [
+    ['restart', { statefulSet: statefulSet('two') }],
+    ['drain', { cordoned: 'machine-1' }],
+  ];
+
+  function step(proposers: readonly string[], change: Partial<NodeObservation>, holding?: QuorumNode) {
+    const cached = new Map<ResourceType, unknown>([
+      [QUORUMNODES, holding],
+      [PODS, running],
+      [CONSORTIUMS, demoConsortium()],
+      [NODES, undefined],
+    ]);
+    const get = (type: ResourceType) => (cached.has(type) ? cached.get(type) : { data: { 'ca.crt': 'PEM' } });
+    const deps = {
+      now: () => NOW,
+      config: {},
+      client: { delete: async () => {} },
+      applier: { apply: async (_: ResourceType, object: object) => ({ object }) },
+      preconditions: unchanged,
+      gateways: gatewaysOf(proposers),
+      informers: { of: (type: ResourceType) => ({ byIndex: () => [node], list: () => [], get: () => get(type) }) },
+    } as unknown as ControllerDeps;
+    const holder = holding && { node: 'demo-echo/echo', pod: 'uid-echo', purpose: 'Restart', since: NOW };
+    const lock = { holder: async () => holder, take: async () => true } as unknown as ConsortiumLock;
+    return new Rollouts(deps, lock).step(observeServing({ node, pod: running, ...change }), false);
+  }
+  const waitsFor = (text: string) => ({ kind: 'wait', message: expect.stringContaining(text) });
+
+  it.each(stops)('allows a %s with three declared validators only while the fourth seals too', async (kind, change) => {
+    const consortium = demoConsortium({ validators: demoConsortium().spec.validators.slice(0, 3) });
+    expect(await step(validators, { ...change, consortium })).toMatchObject({ kind });
+    expect(await step(validators.slice(0, 3), { ...change, consortium })).toMatchObject(waitsFor(validators[3]!));
+  });
+
+  it.each(stops)(
+    'refuses the %s of a Member in the set whose gateway times out while a validator is down',
+    async (_, change) => {
+      const member = { ...node, spec: { ...node.spec, role: 'Member' as const } };
+      const timedOut = { ...change, node: member, gateway: { at: NOW, error: 'timeout' } };
+      expect(await step(validators.slice(0, 3), timedOut)).toMatchObject(waitsFor(validators[3]!));
+    },
+  );
+
+  it('does not take a missing block for a stale one, which would skip the check of the other validators', async () => {
+    const status = { time: NOW.toISOString(), reachable: true, isValidator: true };
+    const change = { statefulSet: statefulSet('two'), gateway: { at: NOW, status } };
+    expect(await step(validators.slice(0, 3), change)).toMatchObject(waitsFor(validators[3]!));
+  });
+
+  it.each([
+    ['Restarting', 'PodStarting', 'echo is being restarted'],
+    ['Restarting', 'ContainerFailing', 'echo is not Ready (ContainerFailing)'],
+    ['Failed', 'RolloutFailed', 'echo failed to start'],
+  ])('describes a lock holder in phase %s with reason %s to the nodes that wait', async (phase, reason, text) => {
+    const status = { rollout: { phase }, conditions: [{ type: 'Ready', status: 'False', reason }] };
+    const holding = { ...quorumNode({ role: 'Member' }), status } as QuorumNode;
+    expect(await step(validators, { statefulSet: statefulSet('two') }, holding)).toMatchObject(waitsFor(text));
+  });
+
+  it('does not take the lock from a failed Member that is in the set', async () => {
+    const status = { validator: true, rollout: { phase: 'Failed', failed: { template: '', images: 'other' } } };
+    const holding = { ...quorumNode({ role: 'Member' }), status } as QuorumNode;
+    expect(await step(validators, { statefulSet: statefulSet('two') }, holding)).toMatchObject(waitsFor('echo failed'));
   });
 });
 

@@ -1,8 +1,10 @@
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { isRestartRequested } from '@quorum-operator/common/api/restart-request.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
 import { NODES, PODDISRUPTIONBUDGETS, PODS } from '@quorum-operator/common/kube/resources.ts';
-import { keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
+import { keyOf, keyString, parseKey } from '@quorum-operator/common/kube/types.ts';
+import { declaredIdMismatch } from '../../../domain/consensus/network-id.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
 import { isBeingRemoved } from '../../../domain/node-drain.ts';
 import { terminatingClaims } from '../../../domain/retention/risks.ts';
@@ -15,16 +17,18 @@ import {
   type Rollout,
   type RolloutInput,
   rollout,
+  type SealsObservation,
   tesseraRestartingMessage,
 } from '../../../domain/rollout/rules.ts';
 import { readSupersession } from '../../../domain/rollout/superseded.ts';
 import { podIsReady, podName, podRevision } from '../../../domain/workload/pod-status/pod.ts';
 import { disruptionBudget } from '../build/disruption-budget.ts';
-import { isFresh } from '../health.ts';
+import { freshness } from '../health.ts';
 import { type NodeObservation, waitsForTurn } from '../observation.ts';
 import { parentOf } from '../plan.ts';
 import { readLiveClaims, risksOf } from '../retention.ts';
 import { haltState } from './halt-state.ts';
+import { holderState } from './holder-state.ts';
 import { isReverting, replaceableHolder } from './lock-takeover.ts';
 import { readProposers } from './proposers.ts';
 import { evaluateReplacement, missingPodFailure } from './replacement.ts';
@@ -344,9 +348,10 @@ export class Rollouts {
       cordoned,
       copyFor,
       terminatingClaim: risksOf(observation).VolumeTerminating,
+      wrongNetworkId: consortium && declaredIdMismatch(consortium),
       paused: pausedBy(observation),
-      inValidatorSet: gateway?.unreadable && node.status?.validator ? true : gateway?.status?.isValidator,
-      fresh: gateway?.status?.reachable ? isFresh(observation) : undefined,
+      inValidatorSet: gateway?.status?.isValidator ?? lastKnownInSet(node, seals),
+      fresh: freshness(observation),
       ...(stops ? haltState(observation, seals?.validators, this.#deps.now()) : {}),
       seals,
       others,
@@ -356,11 +361,18 @@ export class Rollouts {
       images: kept || this.templates.keepsTemplate(observation) ? undefined : imagesOf(observation),
       keptFor: kept?.failed,
       lockedBy: blocking,
+      holderState:
+        holder && blocking && holderState(holder, this.#deps.informers.of(QUORUMNODES).get(parseKey(blocking))),
       restartingTessera: stops ? this.#paired.restartingTessera(node) : undefined,
       isSuperseded: revision === 'outdated' && readSupersession(this.#deps, pod) !== undefined,
       allowHalt: node.metadata.annotations?.[ALLOW_HALT_ANNOTATION] === 'true',
     };
   }
+}
+
+/** Whether a node whose gateway does not respond is in the validator set. It may still be sealing, whatever its role. */
+function lastKnownInSet({ status }: QuorumNode, seals: SealsObservation | undefined): boolean | undefined {
+  return seals?.validators.includes(status?.address?.toLowerCase() ?? '') || status?.validator;
 }
 
 function isTurnOver({ until }: { readonly until?: Date | undefined }, now: Date): boolean {
