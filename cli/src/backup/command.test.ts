@@ -20,7 +20,7 @@ it('prints one row per QuorumBackup with its last backup, verification and messa
     [
       'BACKUP              SCHEDULE   LAST                    SIZE     VERIFIED  KEPT  MESSAGE',
       'demo-alpha/nightly  0 3 * * *  nightly-20260301030000  5.1 MiB  yes       2     It holds NodeKeys.',
-      'demo-alpha/nightly  on demand  -                       -        -         0     Secret s3 lacks accessKeyId.',
+      'demo-alpha/nightly  on demand  -                       -        -         -     Secret s3 lacks accessKeyId.',
       '',
     ].join('\n'),
   );

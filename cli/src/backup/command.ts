@@ -21,7 +21,7 @@ export function renderBackups(backups: readonly QuorumBackup[], namespace?: stri
     status?.lastBackup?.name ?? '-',
     status?.lastBackup ? size(status.lastBackup.size) : '-',
     status?.lastBackup ? (status.lastBackup.verified ? 'yes' : 'no') : '-',
-    String(status?.keptCount ?? status?.kept?.length ?? 0),
+    String(status?.keptCount ?? status?.kept?.length ?? '-'),
     oneLine(ready({ status })?.message ?? '-'),
   ]);
   return table([['BACKUP', 'SCHEDULE', 'LAST', 'SIZE', 'VERIFIED', 'KEPT', 'MESSAGE'], ...rows]);

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
+import { CONSORTIUMS, QUORUMBACKUPS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { LEASE_NAME } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
@@ -80,6 +80,28 @@ test('shows the status as current while the operator holds its Lease', async () 
   const { code, stdout } = await run(`status ${consortium} --exit-code`);
   expect(stdout).not.toContain('stale');
   expect(code).toBe(0);
+});
+
+test('names a QuorumBackup whose claim does not exist, and exits with 1', async () => {
+  const recipients = ['age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p'];
+  const spec = { recipients, destination: { volume: { claimName: 'bakcups' } } };
+  const key = { namespace, name: 'nightly' };
+  const backup = await client.create(QUORUMBACKUPS, {
+    ...testMember(consortium, 'QuorumBackup', key.name, spec),
+    metadata: key,
+  });
+  const verdict = { kind: 'progressing', reason: 'DestinationNotFound', message: 'bakcups' } as const;
+  await new StatusWriter(client, { fieldManager: 'test' }).write(
+    QUORUMBACKUPS,
+    backup,
+    readyFrom(undefined, verdict, 1, new Date()),
+  );
+  const { code, stdout } = await run(`status ${consortium} --exit-code`);
+  await client.delete(QUORUMBACKUPS, key);
+  expect([code, stdout]).toEqual([
+    1,
+    expect.stringContaining(`QuorumBackup ${namespace}/nightly: DestinationNotFound`),
+  ]);
 });
 
 test('-n and -A select namespaces as in kubectl', async () => {

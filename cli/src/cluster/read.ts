@@ -1,3 +1,4 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { ChecklistReport } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
@@ -6,9 +7,11 @@ import {
   CHECKLISTREPORTS,
   CONSORTIUMS,
   HSMSIGNERS,
+  QUORUMBACKUPS,
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
+import type { MemberResource } from '@quorum-operator/common/api/standing.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
@@ -20,6 +23,7 @@ export interface NetworkState {
   readonly quorumNodes: readonly QuorumNode[];
   readonly tesseraNodes: readonly TesseraNode[];
   readonly hsmSigners: readonly HsmSigner[];
+  readonly quorumBackups: readonly QuorumBackup[];
   /** Permissions that the user lacks. The affected resources are omitted. */
   readonly missing: readonly MissingPermission[];
 }
@@ -57,18 +61,20 @@ export async function listReadable<T extends KubeObject>(
 
 /** Users with only namespaced permissions must pass `namespaces`. Consortiums are cluster-scoped. */
 export async function readNetwork(client: KubeClient, namespaces: readonly string[] = []): Promise<NetworkState> {
-  const [consortiums, quorumNodes, tesseraNodes, hsmSigners] = await Promise.all([
+  const [consortiums, quorumNodes, tesseraNodes, hsmSigners, quorumBackups] = await Promise.all([
     listReadable(client, CONSORTIUMS),
     listReadable(client, QUORUMNODES, namespaces),
     listReadable(client, TESSERANODES, namespaces),
     listReadable(client, HSMSIGNERS, namespaces),
+    listReadable(client, QUORUMBACKUPS, namespaces),
   ]);
   return {
     consortiums: consortiums.items,
     quorumNodes: quorumNodes.items,
     tesseraNodes: tesseraNodes.items,
     hsmSigners: hsmSigners.items,
-    missing: [consortiums, quorumNodes, tesseraNodes, hsmSigners].flatMap(({ missing }) => missing),
+    quorumBackups: quorumBackups.items,
+    missing: [consortiums, quorumNodes, tesseraNodes, hsmSigners, quorumBackups].flatMap(({ missing }) => missing),
   };
 }
 
@@ -80,17 +86,18 @@ export async function readChecklistTimes(client: KubeClient): Promise<ReadonlyMa
   );
 }
 
-export function membersOf(state: NetworkState): (QuorumNode | TesseraNode | HsmSigner)[] {
-  return [...state.quorumNodes, ...state.tesseraNodes, ...state.hsmSigners];
+export function membersOf(state: NetworkState): MemberResource[] {
+  return [...state.quorumNodes, ...state.tesseraNodes, ...state.hsmSigners, ...state.quorumBackups];
 }
 
 export function withMembers(state: NetworkState, consortium: string): NetworkState {
-  const belongs = ({ spec }: QuorumNode | TesseraNode | HsmSigner): boolean => spec.consortiumRef.name === consortium;
+  const belongs = ({ spec }: MemberResource): boolean => spec.consortiumRef.name === consortium;
   return {
     ...state,
     quorumNodes: state.quorumNodes.filter(belongs),
     tesseraNodes: state.tesseraNodes.filter(belongs),
     hsmSigners: state.hsmSigners.filter(belongs),
+    quorumBackups: state.quorumBackups.filter(belongs),
   };
 }
 
@@ -120,9 +127,4 @@ export function selectNetwork(
     (one) => namespaces.length === 0 || organizationsIn(one, namespaces, membersOf(own)).length > 0,
   );
   return { ...own, consortiums };
-}
-
-/** Size of the chain's validator set. It is the declared set unless a contract or other organizations decide it. */
-export function validatorCount({ spec, status }: Consortium): number {
-  return status?.validatorSet?.length ?? spec.validators.length;
 }

@@ -5,8 +5,9 @@
 
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { isDeclared, isInValidatorSet, validatorCount } from '@quorum-operator/common/api/validator-set.ts';
+import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { age } from '../base/table.ts';
-import { validatorCount } from '../cluster/read.ts';
 import { conditionOf } from './conditions.ts';
 
 /** `unknown` means that the node is unreachable or is not being checked. */
@@ -20,14 +21,29 @@ function headOf(node: QuorumNode, isUpdated: boolean): Head {
   return sealing.reason === 'BlocksStale' ? 'stale' : 'current';
 }
 
+/** Whether the chain counts the node as a validator. The spec stands in until a node has reported the set. */
+export function isValidator(consortium: Consortium, node: QuorumNode): boolean {
+  return isInValidatorSet(consortium, node) ?? isDeclared(consortium, node);
+}
+
 /**
- * Whether a validator is sealing, or undefined if it is unreachable. The `Sealing` condition alone is True on any node
- * that receives blocks.
+ * Whether a validator is sealing, or undefined if it is unreachable or suspended. The `Sealing` condition alone is True
+ * on any node that receives blocks.
  */
 export function isSealing(node: QuorumNode): boolean | undefined {
-  const status = conditionOf(node, 'Sealing')?.status;
-  if (status === undefined || status === 'Unknown') return undefined;
-  return status === 'True' && node.status?.validator !== false;
+  if (headOf(node, true) === 'unknown') return undefined;
+  return conditionOf(node, 'Sealing')?.status === 'True' && node.status?.validator !== false;
+}
+
+/** Counts the sealing validators. One whose state is unknown is neither counted as sealing nor as down. */
+export function countSealing(states: readonly (boolean | undefined)[], qualifier = ''): string {
+  const unknown = states.filter((state) => state === undefined).length;
+  if (unknown === states.length) return `sealing is unknown for ${states.length} of ${states.length}${qualifier}`;
+  const sealing = states.filter(Boolean).length;
+  if (unknown === 0) return `${sealing} of ${states.length}${qualifier} sealing`;
+  const down = states.length - sealing - unknown;
+  const known = [...(sealing > 0 ? [`${sealing} sealing`] : []), ...(down > 0 ? [`${down} not sealing`] : [])];
+  return `${known.join(', ')} and ${unknown} unknown of ${states.length}${qualifier}`;
 }
 
 /**
@@ -55,17 +71,29 @@ export function renderChain(nodes: readonly QuorumNode[], now: Date, isUpdated: 
 }
 
 export function renderSealing(consortium: Consortium, nodes: readonly QuorumNode[], isUpdated: boolean): string {
-  const { spec } = consortium;
-  const total = validatorCount(consortium);
+  const { spec, status } = consortium;
+  const shown = nodes.filter((node) => isValidator(consortium, node));
+  const total = Math.max(validatorCount(consortium), shown.length);
   if (total === 0) return 'run by others; no node has reported the set yet';
-  const shown = nodes.filter((node) =>
-    spec.validators.some((one) => one.organization === node.spec.organization && one.node === node.metadata.name),
-  );
-  const sealing = `${shown.filter(isSealing).length} of ${shown.length}`;
-  const needed = Math.ceil((2 * total) / 3);
+  const needed = quorumSize(total);
   const when = isUpdated ? '' : ' when last checked';
-  if (shown.length === total && total === spec.validators.length) return `${sealing} sealing${when}, ${needed} needed`;
-  const network = `the network has ${total} and needs ${needed}`;
-  if (spec.validators.length === 0) return `run by others; ${network}`;
-  return shown.length === 0 ? `none selected; ${network}` : `${sealing} listed here are sealing${when}; ${network}`;
+  const source = status?.validatorSet ? '' : ' (from the spec; no node has reported the set yet)';
+  const states = shown.map(isSealing);
+  if (shown.length === total) return `${countSealing(states)}${when}, ${needed} needed${source}`;
+  const network = `the network has ${total} and needs ${needed}${source}`;
+  if (shown.length > 0) return `${countSealing(states, ' listed here')}${when}; ${network}`;
+  return `${spec.validators.some(({ node }) => node !== undefined) ? 'none selected' : 'run by others'}; ${network}`;
+}
+
+/** Counts an organization's validators in the chain's set, or its declared ones until a node has reported the set. */
+export function validatorsOfOrganization(consortium: Consortium, nodes: readonly QuorumNode[], name: string): number {
+  const { spec, status } = consortium;
+  const own = <T extends { organization: string }>(all: readonly T[] = []) =>
+    all.filter(({ organization }) => organization === name);
+  if (!status?.validatorSet) return own(spec.validators).length;
+  const addresses = new Set([
+    ...own(status.validators).map(({ address }) => address.toLowerCase()),
+    ...nodes.filter((node) => node.spec.organization === name).map((node) => node.status?.address?.toLowerCase()),
+  ]);
+  return status.validatorSet.filter((address) => addresses.has(address)).length;
 }

@@ -9,9 +9,9 @@ import { isHealthy, overdueChecklists, renderStatus } from './report.ts';
 export const status: Runnable = command({
   name: 'status',
   usage: ['[CONSORTIUM] [options]'],
-  description: `Show the status of organizations, nodes, Tessera and signers. Each problem is listed once, with its runbook. The output starts with a warning if no operator is running or the operator has not observed the latest spec. See docs/status.md.
+  description: `Show the status of organizations, nodes, Tessera, signers and backups. Each problem is listed once, with its runbook. The output starts with a warning if no operator is running or the operator has not observed the latest spec. See docs/status.md.
 
-Permissions: list on consortiums, quorumnodes, tesseranodes and hsmsigners. With list on checklistreports, the command also detects a stale checklist. Resource types that you cannot list are reported and skipped.`,
+Permissions: list on consortiums, quorumnodes, tesseranodes, hsmsigners and quorumbackups. With list on checklistreports, the command also detects a stale checklist. Resource types that you cannot list are reported and skipped.`,
   examples: {
     'Show all networks': '-A',
     'Check one organization from a script': '-n demo-alpha --exit-code',

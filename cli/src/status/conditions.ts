@@ -1,15 +1,15 @@
 import type { Condition } from '@quorum-operator/common/api/common.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
-import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
-import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import type { MemberResource } from '@quorum-operator/common/api/standing.ts';
 
-export type Resource = Consortium | QuorumNode | TesseraNode | HsmSigner;
+export type Resource = Consortium | MemberResource;
 
 /** Reasons that call for attention while everything still works, whether their condition is True or False. */
 const WARNINGS: ReadonlySet<string> = new Set([
   'AccountFrozen',
   'AttestationEnding',
+  'BackupLoading',
+  'BackupPending',
   'BreakGlassOpened',
   'CertificateExpiring',
   'ChangesPending',
@@ -31,9 +31,13 @@ const WARNINGS: ReadonlySet<string> = new Set([
  */
 const FALSE_IS_NO_FAULT: ReadonlySet<string> = new Set(['Reconciling', 'Stalled', 'BreakGlass', 'Secure']);
 
+/** A QuorumBackup is not Ready for these reasons before its first backup. Its warning BackupPending reports that. */
+const BEFORE_FIRST_BACKUP: ReadonlySet<string> = new Set(['BackupPending', 'BackupRunning', 'BackupSuspended']);
+
 /** Maps a reason to the reasons that it causes on the same resource. */
 const SYMPTOMS: Readonly<Record<string, readonly string[]>> = {
   NoPeers: ['BlocksStale', 'PermissioningPending'],
+  NetworkIdMismatch: ['NoPeers', 'BlocksStale', 'PermissioningPending'],
   NodeNotPermitted: ['NoPeers', 'BlocksStale', 'PermissioningPending'],
   PermissioningPending: ['BlocksStale'],
   BlocksRejected: ['NoPeers', 'BlocksStale'],
@@ -52,15 +56,19 @@ export function qualifiedName({ metadata }: Resource): string {
   return metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`;
 }
 
-export function warningsOf({ status }: Resource): Condition[] {
-  return (status?.conditions ?? []).filter(({ reason }) => WARNINGS.has(reason));
+export function warningsOf(resource: Resource): Condition[] {
+  // BackupPending repeats the message of the fault that prevents the first backup.
+  const isRepeated = ({ reason }: Condition) => reason === 'BackupPending' && faultsOf(resource).length > 0;
+  return (resource.status?.conditions ?? []).filter((one) => WARNINGS.has(one.reason) && !isRepeated(one));
 }
 
 /** Lists `Ready` unless it is True, then each False condition that no earlier fault explains. */
 export function faultsOf(resource: Resource): Condition[] {
   const conditions = resource.status?.conditions ?? [];
   const faults = [
-    ...conditions.filter(({ type, status }) => type === 'Ready' && status !== 'True'),
+    ...conditions.filter(
+      ({ type, status, reason }) => type === 'Ready' && status !== 'True' && !BEFORE_FIRST_BACKUP.has(reason),
+    ),
     ...conditions.filter((condition) => condition.type !== 'Ready' && isFault(condition)),
   ];
   return faults.filter((fault, index) => !faults.slice(0, index).some((earlier) => explains(earlier, fault, resource)));

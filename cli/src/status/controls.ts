@@ -1,6 +1,7 @@
 /** Adds the checklist's findings to a network's problems. */
 import type { ChecklistCause } from '@quorum-operator/common/api/checklist-report.ts';
 import { causeKey } from '@quorum-operator/common/api/checklist-results.ts';
+import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
 import { count, listed } from '../base/table.ts';
 import { countsOfStatus } from '../checklist/summary.ts';
 import { conditionOf, qualifiedName, type Resource } from './conditions.ts';
@@ -27,9 +28,13 @@ export function withControls(problems: readonly Problem[], resources: readonly R
   ];
 }
 
+function checklistOf(resource: Resource): ConsortiumStatus['checklist'] {
+  return resource.kind === 'QuorumBackup' ? undefined : resource.status?.checklist;
+}
+
 /** Reads every resource, because the user may not be allowed to read the Consortium. */
 function causesOf(resources: readonly Resource[]): ChecklistCause[] {
-  const all = resources.flatMap(({ status }) => status?.checklist?.causes ?? []);
+  const all = resources.flatMap((resource) => checklistOf(resource)?.causes ?? []);
   return [...Map.groupBy(all, causeKey).values()].map((same) => ({
     ...same[0]!,
     controls: [...new Set(same.flatMap(({ controls }) => controls))],
@@ -37,7 +42,9 @@ function causesOf(resources: readonly Resource[]): ChecklistCause[] {
 }
 
 function reportersOf(cause: ChecklistCause, resources: readonly Resource[]): Resource[] {
-  return resources.filter(({ status }) => status?.checklist?.causes?.some((one) => causeKey(one) === causeKey(cause)));
+  return resources.filter((resource) =>
+    checklistOf(resource)?.causes?.some((one) => causeKey(one) === causeKey(cause)),
+  );
 }
 
 /** Reports all failing controls as one problem, because the Consortium's counts include those of its resources. */
@@ -45,7 +52,7 @@ function failingControls(resources: readonly Resource[]): Problem[] {
   const failing = resources.flatMap((resource) => {
     const secure = conditionOf(resource, 'Secure');
     if (secure?.status !== 'False') return [];
-    const checklist = resource.status?.checklist;
+    const checklist = checklistOf(resource);
     if (checklist === undefined) return [{ resource, ids: [], message: secure.message }];
     const faults = countsOfStatus(checklist).Fail;
     return faults > 0 ? [{ resource, ids: checklist.failingIds.slice(0, faults), message: secure.message }] : [];

@@ -99,6 +99,10 @@ function causesOf({ resource, condition }: Fault, faults: readonly Fault[], reso
     return notReady('QuorumNode', (node) => waiting.includes(node));
   }
   if (resource.kind === 'QuorumNode') {
+    if (reason === 'NetworkIdMismatch' || reason === 'RolloutWaiting') {
+      const declared = notReady('Consortium', () => true).filter((one) => one.condition.reason === 'NetworkIdMismatch');
+      if (declared.length > 0) return declared;
+    }
     const { organization, tesseraRef, signerRef } = (resource as QuorumNode).spec;
     if (TESSERA_IS_DOWN.includes(reason))
       return notReady('TesseraNode', (other) => is(other, 'TesseraNode', organization, tesseraRef?.name));

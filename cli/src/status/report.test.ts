@@ -2,7 +2,7 @@ import type { Condition } from '@quorum-operator/common/api/common.ts';
 import { describe, expect, test } from 'vitest';
 import { namespacesOf } from '../cluster/namespaces.ts';
 import { membersOf, type NetworkState, selectNetwork } from '../cluster/read.ts';
-import { renderValidators } from '../validators/command.ts';
+import { renderValidators, validatorRows } from '../validators/command.ts';
 import { renderSealing } from './chain.ts';
 import { isHealthy, renderStatus } from './report.ts';
 
@@ -31,7 +31,11 @@ function network(): NetworkState {
     const validator = role === 'Validator';
     const lastBlock = { number: 103, time: '2026-01-01T00:00:05Z' };
     const membership = condition('InValidatorSet', validator ? 'True' : 'False', validator ? 'InSet' : 'NotInSet');
-    const stored = status({ peers: 4, validator, lastBlock }, membership, condition('Sealing', 'True', 'RecentBlocks'));
+    const stored = status(
+      { address: `0x${organization}${validator ? '' : '-member'}`, peers: 4, validator, lastBlock },
+      membership,
+      condition('Sealing', 'True', 'RecentBlocks'),
+    );
     return member('QuorumNode', organization, role.toLowerCase(), { role, ...spec }, stored);
   };
   const validators = ORGANIZATIONS.map((organization) => ({ organization, node: `${organization}-validator` }));
@@ -42,7 +46,10 @@ function network(): NetworkState {
         kind: 'Consortium',
         metadata: { name: 'demo' },
         spec: { environment: 'Development', chainId: 83210, organizations, validators },
-        status: status({ validators: validators.map((one) => ({ ...one, ready: true })) }),
+        status: status({
+          validators: validators.map((one) => ({ ...one, address: `0x${one.organization}`, ready: true })),
+          validatorSet: ORGANIZATIONS.map((name) => `0x${name}`),
+        }),
       },
     ],
     quorumNodes: [
@@ -51,6 +58,9 @@ function network(): NetworkState {
     ],
     tesseraNodes: ['alpha', 'bravo'].map((name) => member('TesseraNode', name, 'tessera', {}, status())),
     hsmSigners: [member('HsmSigner', 'alpha', 'signer', {}, status())],
+    quorumBackups: [
+      member('QuorumBackup', 'alpha', 'backup', {}, { conditions: [condition('Ready', 'True', 'BackupCurrent')] }),
+    ],
     missing: [],
   } as unknown as NetworkState;
 }
@@ -68,8 +78,13 @@ const problems = (state: NetworkState) => renderStatus(state, now).split('Proble
 function inNamespace(state: NetworkState, namespace: string): NetworkState {
   const only = <T extends { metadata: { namespace?: string } }>(all: readonly T[]) =>
     all.filter(({ metadata }) => metadata.namespace === namespace);
-  const { quorumNodes, tesseraNodes, hsmSigners } = state;
-  const read = { quorumNodes: only(quorumNodes), tesseraNodes: only(tesseraNodes), hsmSigners: only(hsmSigners) };
+  const { quorumNodes, tesseraNodes, hsmSigners, quorumBackups } = state;
+  const read = {
+    quorumNodes: only(quorumNodes),
+    tesseraNodes: only(tesseraNodes),
+    hsmSigners: only(hsmSigners),
+    quorumBackups: only(quorumBackups),
+  };
   return selectNetwork({ ...state, ...read }, undefined, [namespace]);
 }
 
@@ -101,6 +116,9 @@ describe('a healthy network', () => {
 
       SIGNER                   READY  TOKEN  ACCOUNTS
       demo-alpha/alpha-signer  yes    -      -
+
+      BACKUP                   READY  LAST
+      demo-alpha/alpha-backup  yes    -
 
       No problems found.
       "
@@ -304,7 +322,10 @@ test('treats a network with an overdue checklist as unhealthy, regardless of its
 
 test('reports that no Consortium exists', () => {
   expect(
-    renderStatus({ consortiums: [], quorumNodes: [], tesseraNodes: [], hsmSigners: [], missing: [] }, now),
+    renderStatus(
+      { consortiums: [], quorumNodes: [], tesseraNodes: [], hsmSigners: [], quorumBackups: [], missing: [] },
+      now,
+    ),
   ).toMatch(/^No Consortium .*\n$/);
 });
 
@@ -313,6 +334,7 @@ test("shows the chain's validators to a member that declares none", () => {
   const validatorSet = ['0xa', '0xb', '0xc', '0xd', '0xe'];
   const [{ spec, status }] = state.consortiums as [NetworkState['consortiums'][0]];
   Object.assign(spec, { validators: [] });
+  Object.assign(status!, { validatorSet: undefined });
   const lone = { ...state, quorumNodes: state.quorumNodes.filter((node) => node.spec.role === 'Member') };
   expect(renderValidators(lone)).not.toMatch(/-1|\b0 needed/);
   Object.assign(status!, { validators: [], validatorSet });
@@ -334,4 +356,97 @@ test("a node in another organization's namespace is a problem of its own, and do
   expect(totals(mixed)).toBe(totals(state));
   expect(renderValidators(mixed)).toBe(renderValidators(state));
   expect(problems(mixed)).toContain('demo-charlie/delta-validator');
+});
+
+describe("the chain's validator set", () => {
+  test('counts a validator that lost only its entry, and names it as a problem', () => {
+    const state = network();
+    const [consortium] = state.consortiums as [NetworkState['consortiums'][0]];
+    consortium.spec.validators.pop();
+    consortium.status!.validators!.pop();
+    expect(renderStatus(state, now)).toMatch(/Validators: +4 of 4 sealing, 3 needed$.*^delta +demo-delta +1 /ms);
+    expect(renderValidators(state)).toMatch(/3 validators declared, 4 in the set, 3 needed.* losing 1\. .*4 of 4/);
+    expect(validatorRows(consortium, state.quorumNodes).filter(({ why }) => why)).toMatchObject([
+      {
+        node: 'demo-delta/delta-validator',
+        declared: false,
+        inSet: true,
+        why: expect.stringMatching(/^ValidatorUndeclared/),
+      },
+    ]);
+  });
+
+  test('does not count a declared validator that has not been voted in', () => {
+    const state = network();
+    state.consortiums[0]!.status!.validatorSet!.pop();
+    expect(renderStatus(state, now)).toMatch(/Validators: +3 of 3 sealing, 2 needed$.*^delta +demo-delta +0 /ms);
+  });
+
+  test('is not passed off as known before a node has reported it', () => {
+    const state = set(network(), 'demo', [], { validatorSet: undefined });
+    for (const text of [renderStatus(state, now), renderValidators(state)]) expect(text).toContain('(from the spec;');
+  });
+
+  const timedOut = [condition('Ready', 'False', 'DoorUnreachable'), condition('Sealing', 'Unknown', 'NotObserved')];
+
+  test.each([
+    [4, 0, 'sealing is unknown for 4 of 4'],
+    [2, 0, '2 sealing and 2 unknown of 4'],
+    [3, 1, '1 not sealing and 3 unknown of 4'],
+    [0, 4, '0 of 4 sealing'],
+  ])('with %i gateways that time out and %i stale validators reads "%s"', (unknown, stale, expected) => {
+    const state = network();
+    const names = ORGANIZATIONS.map((name) => `${name}-validator`);
+    for (const name of names.slice(0, unknown)) set(state, name, timedOut, { peers: undefined });
+    for (const name of names.slice(4 - stale)) set(state, name, [condition('Sealing', 'False', 'BlocksStale')]);
+    expect(renderStatus(state, now)).toContain(`  ${expected}, 3 needed\n`);
+    expect(renderValidators(state)).toContain(` ${expected}.\n`);
+  });
+
+  test('shows no number for a node that is unreachable or suspended', () => {
+    const state = set(network(), 'charlie-validator', timedOut, { peers: undefined });
+    state.quorumNodes.at(-1)!.spec.suspend = true;
+    const text = renderStatus(state, now);
+    expect(text).toMatch(/^charlie +demo-charlie +1 +unknown /m);
+    for (const name of ['charlie', 'delta'])
+      expect(text).toMatch(new RegExp(`${name}-validator +Validator +\\w+ +unknown +unknown `));
+  });
+});
+
+describe('a QuorumBackup', () => {
+  const pending = condition('BackupsCurrent', 'False', 'BackupPending', 'the cause');
+  const runbooks = (state: NetworkState) => renderStatus(state, now).match(/\w+(?=\.md)/g);
+
+  test.each(['DestinationNotFound', 'BackupFailed', 'ScheduleInvalid'])('is one problem with %s', (reason) => {
+    const state = set(network(), 'alpha-backup', [condition('Ready', 'False', reason, 'the cause'), pending]);
+    expect(problems(state)).toContain(`QuorumBackup demo-alpha/alpha-backup: ${reason}: the cause`);
+    expect([isHealthy(state, now), runbooks(state)]).toEqual([false, [reason]]);
+  });
+
+  test.each([
+    ['True', 'BackupPending'],
+    ['False', 'BackupPending'],
+    ['False', 'BackupRunning'],
+    ['False', 'BackupSuspended'],
+  ] as const)('is only a warning before its first backup, with Ready %s and %s', (status, reason) => {
+    const state = set(network(), 'alpha-backup', [condition('Ready', status, reason, 'the cause'), pending]);
+    expect([isHealthy(state, now), runbooks(state)]).toEqual([true, ['BackupPending']]);
+  });
+
+  test('that the user may not list is named as missing, and does not fail a health check', () => {
+    const missing = [{ user: 'eve', verb: 'list', resource: 'quorumbackups', group: 'quorum-operator.io' }];
+    const state = { ...network(), quorumBackups: [], missing };
+    expect(renderStatus(state, now)).toMatch(/Incomplete.*list quorumbackups/);
+    expect(isHealthy(state, now)).toBe(true);
+  });
+});
+
+test('reports a wrong network ID once, at the Consortium', () => {
+  const state = set(network(), 'demo', [condition('Ready', 'False', 'NetworkIdMismatch', 'declared')]);
+  set(state, 'alpha-member', [
+    condition('Ready', 'False', 'NetworkIdMismatch'),
+    condition('PeersConnected', 'False', 'NoPeers'),
+  ]);
+  set(state, 'bravo-validator', [condition('Ready', 'False', 'RolloutWaiting')]);
+  expect(problems(state)?.match(/\w+\.md/g)).toEqual(['NetworkIdMismatch.md']);
 });

@@ -1,8 +1,10 @@
+import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { acceptedBy } from '@quorum-operator/common/api/standing.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { readyCounts } from '@quorum-operator/common/api/validator-set.ts';
 import { explainMissingPermission } from '../base/errors.ts';
 import { age, table } from '../base/table.ts';
 import { countsOfStatus, renderCounts } from '../checklist/summary.ts';
@@ -10,8 +12,8 @@ import { staleness } from '../checklist/view.ts';
 import { type Freshness, renderFreshness } from '../cluster/freshness.ts';
 import { namespaceOf, noneFound, organizationsIn } from '../cluster/namespaces.ts';
 import { type ChecklistHeartbeat, membersOf, type NetworkState, withMembers } from '../cluster/read.ts';
-import { blockCell, isSealing, renderChain, renderSealing } from './chain.ts';
-import { conditionOf, isReady, qualifiedName, type Resource } from './conditions.ts';
+import { blockCell, isSealing, renderChain, renderSealing, validatorsOfOrganization } from './chain.ts';
+import { conditionOf, qualifiedName, type Resource } from './conditions.ts';
 import { withControls } from './controls.ts';
 import { type Problem, problemsOf, renderProblem, warningsAbout } from './problems.ts';
 
@@ -49,13 +51,17 @@ export function renderStatus(
   return `${warning}${networks.join('\n') + missing || nothing}`;
 }
 
-/** Whether all resources could be read and none has a problem. Warnings are not problems. */
+/**
+ * Whether all resources could be read and none has a problem. Warnings are not problems. Backups are optional, so that
+ * a role for the other kinds is enough for a health check.
+ */
 export function isHealthy(
   state: NetworkState,
   now: Date,
   checklists: ReadonlyMap<string, ChecklistHeartbeat> = new Map(),
 ): boolean {
-  return state.missing.length === 0 && networksOf(state, checklists).every((one) => allProblems(one, now).length === 0);
+  const isComplete = state.missing.every(({ resource }) => resource === 'quorumbackups');
+  return isComplete && networksOf(state, checklists).every((one) => allProblems(one, now).length === 0);
 }
 
 /** A missed checklist heartbeat also reveals an operator that holds its Lease but does no work. */
@@ -112,6 +118,7 @@ function renderNetwork(network: Network, context: Context): string {
     ),
     ...tableOf(['TESSERA', 'READY', 'KEYS'], state.tesseraNodes.map(tesseraRow)),
     ...tableOf(['SIGNER', 'READY', 'TOKEN', 'ACCOUNTS'], state.hsmSigners.map(signerRow)),
+    ...tableOf(['BACKUP', 'READY', 'LAST'], state.quorumBackups.map(backupRow)),
     findings(network, context),
   ].join('\n');
 }
@@ -142,15 +149,18 @@ function checklistRow({ status }: Consortium, heartbeat: ChecklistHeartbeat | un
 }
 
 function organizationRows(consortium: Consortium, state: NetworkState, namespaces: readonly string[]): Row[] {
+  const nodes = acceptedBy(consortium, state.quorumNodes);
   return organizationsIn(consortium, namespaces, membersOf(state)).map((name) => {
     const ready = (all: readonly (QuorumNode | TesseraNode | HsmSigner)[]) => {
       const own = acceptedBy(consortium, all).filter(({ spec }) => spec.organization === name);
-      return own.length === 0 ? '-' : `${own.filter(isReady).length}/${own.length}`;
+      if (own.length === 0) return '-';
+      const { ready, unknown } = readyCounts(own);
+      return unknown === own.length ? 'unknown' : `${ready}/${own.length}${unknown > 0 ? ` (${unknown} unknown)` : ''}`;
     };
     return [
       name,
       namespaceOf(consortium, name) ?? '(other cluster)',
-      String(consortium.spec.validators.filter(({ organization }) => organization === name).length),
+      String(validatorsOfOrganization(consortium, nodes, name)),
       ready(state.quorumNodes),
       ready(state.tesseraNodes),
       ready(state.hsmSigners),
@@ -170,13 +180,16 @@ function yesNo(resource: Resource, type: string): string {
 }
 
 function nodeRow(node: QuorumNode, now: Date, isUpdated: boolean): Row {
-  const sealing = isSealing(node) === false ? 'no' : yesNo(node, 'Sealing');
+  const sealing = isSealing(node);
+  const validates = node.spec.role === 'Validator' || node.status?.validator === true;
+  // A suspended node keeps the conditions and the peer count of its last check.
+  const unknown = conditionOf(node, 'Sealing') === undefined ? '-' : 'unknown';
   return [
     qualifiedName(node),
     node.spec.role,
     yesNo(node, 'Ready'),
-    node.spec.role === 'Validator' ? sealing : '-',
-    String(node.status?.peers ?? '-'),
+    validates ? (sealing === undefined ? unknown : sealing ? 'yes' : 'no') : '-',
+    node.spec.suspend ? unknown : String(node.status?.peers ?? unknown),
     blockCell(node, now, isUpdated),
   ];
 }
@@ -188,6 +201,10 @@ function tesseraRow(tessera: TesseraNode): Row {
 function signerRow(signer: HsmSigner): Row {
   const accounts = (signer.status?.accounts ?? []).map((account) => `${account.name}=${account.address}`);
   return [qualifiedName(signer), yesNo(signer, 'Ready'), yesNo(signer, 'TokenPresent'), accounts.join(' ') || '-'];
+}
+
+function backupRow(backup: QuorumBackup): Row {
+  return [qualifiedName(backup), yesNo(backup, 'Ready'), backup.status?.lastBackup?.time ?? '-'];
 }
 
 function findings(network: Network, { now, freshness }: Context): string {

@@ -2,6 +2,7 @@ import {
   CHECKLISTREPORTS,
   CONSORTIUMS,
   HSMSIGNERS,
+  QUORUMBACKUPS,
   QUORUMNODES,
   TESSERANODES,
 } from '@quorum-operator/common/api/resources.ts';
@@ -65,6 +66,7 @@ function statusOf({ collector, now, freshness, namespaces }: BundleParts): strin
     quorumNodes: collector.of(QUORUMNODES),
     tesseraNodes: collector.of(TESSERANODES),
     hsmSigners: collector.of(HSMSIGNERS),
+    quorumBackups: collector.of(QUORUMBACKUPS),
     missing: [],
   };
   const checklists = new Map(collector.of(CHECKLISTREPORTS).map((report) => [report.metadata.name, report]));

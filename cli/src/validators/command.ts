@@ -1,6 +1,14 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { acceptedBy } from '@quorum-operator/common/api/standing.ts';
+import {
+  isDeclared,
+  isEntryOf,
+  isInValidatorSet,
+  isUndeclaredValidator,
+  validatorCount,
+} from '@quorum-operator/common/api/validator-set.ts';
+import { faultTolerance, quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
 import { command, type Runnable } from '../base/command-line.ts';
 import { explainMissingPermission } from '../base/errors.ts';
 import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
@@ -8,7 +16,12 @@ import { printableJson } from '../base/printable.ts';
 import { count, oneLine, table } from '../base/table.ts';
 import { readFreshness, renderFreshness } from '../cluster/freshness.ts';
 import { namespaceOptions, namespacesOf, noneFound, organizationsIn } from '../cluster/namespaces.ts';
-import { type NetworkState, readNetwork, selectNetwork, validatorCount } from '../cluster/read.ts';
+import { type NetworkState, readNetwork, selectNetwork } from '../cluster/read.ts';
+import { countSealing, isSealing } from '../status/chain.ts';
+import { conditionOf, qualifiedName } from '../status/conditions.ts';
+
+const UNDECLARED =
+  'ValidatorUndeclared: Add the node to spec.validators, or delete its QuorumNode to remove the validator.';
 
 /** A validator that is declared, in the set, or both. Unknown fields, as for remote nodes, are undefined. */
 export interface ValidatorRow {
@@ -21,7 +34,7 @@ export interface ValidatorRow {
   readonly declared: boolean;
   readonly inSet?: boolean | undefined;
   readonly sealing?: boolean | undefined;
-  /** Reason and message of the first condition that is not True. */
+  /** Reason and message of the validator's problem. */
   readonly why?: string | undefined;
 }
 
@@ -33,30 +46,26 @@ export function validatorRows(
 ): ValidatorRow[] {
   const own = acceptedBy(consortium, nodes);
   const set = consortium.status?.validatorSet;
+  const inSet = (address: string | undefined) =>
+    address === undefined ? undefined : set?.includes(address.toLowerCase());
   const declared = consortium.spec.validators.map(({ organization, node: name, address }): ValidatorRow => {
     const common = { consortium: consortium.metadata.name, organization, declared: true };
-    if (name === undefined) return { ...common, address, inSet: set?.includes(address?.toLowerCase() ?? '') };
-    const node = own.find(({ metadata, spec }) => spec.organization === organization && metadata.name === name);
-    const recorded = consortium.status?.validators?.find(
-      (each) => each.organization === organization && each.node === name,
-    );
-    if (node === undefined)
-      return { ...common, node: name, address: recorded?.address, why: 'its QuorumNode does not exist or is rejected' };
-    return { ...common, ...observed(node), address: node.status?.address ?? recorded?.address };
+    const node = own.find((one) => isEntryOf({ organization, node: name, address }, one));
+    const known =
+      address ??
+      consortium.status?.validators?.find((each) => each.organization === organization && each.node === name)?.address;
+    if (node) return { ...common, ...observed(consortium, node), address: node.status?.address ?? known };
+    const why = name ? 'its QuorumNode does not exist or is rejected' : disagreement(consortium, address);
+    return { ...common, node: name, address: known, inSet: inSet(known), why };
   });
   const undeclared = own
-    .filter(({ status, metadata, spec }) => {
-      const known = consortium.spec.validators.some(
-        (each) => each.organization === spec.organization && each.node === metadata.name,
-      );
-      return status?.validator === true && !known;
-    })
+    .filter((node) => isInValidatorSet(consortium, node) && !isDeclared(consortium, node))
     .map(
       (node): ValidatorRow => ({
         consortium: consortium.metadata.name,
         organization: node.spec.organization,
         declared: false,
-        ...observed(node),
+        ...observed(consortium, node),
         address: node.status?.address,
       }),
     );
@@ -71,23 +80,44 @@ export function validatorRows(
         address,
         declared: false,
         inSet: true,
+        why: disagreement(consortium, address),
       }),
     );
   return [...named, ...others].filter((row) => namespaces.length === 0 || organizations.includes(row.organization));
 }
 
-function observed({ metadata, status }: QuorumNode): Pick<ValidatorRow, 'node' | 'inSet' | 'sealing' | 'why'> {
-  const find = (type: string) => status?.conditions?.find((condition) => condition.type === type);
-  const sealing = find('Sealing');
-  const failing = [find('InValidatorSet'), sealing, find('Ready')].find(
-    (condition) => condition !== undefined && condition.status !== 'True',
-  );
+function observed(consortium: Consortium, node: QuorumNode): Pick<ValidatorRow, 'node' | 'inSet' | 'sealing' | 'why'> {
+  const failing = ['InValidatorSet', 'Sealing', 'Ready']
+    .map((type) => conditionOf(node, type))
+    .find((condition) => condition !== undefined && condition.status !== 'True');
+  const problems = [
+    ...(isUndeclaredValidator(consortium, node) ? [UNDECLARED] : []),
+    ...(failing ? [`${failing.reason}: ${failing.message}`] : []),
+  ];
   return {
-    node: `${metadata.namespace}/${metadata.name}`,
-    inSet: status?.validator,
-    sealing: sealing === undefined || sealing.status === 'Unknown' ? undefined : sealing.status === 'True',
-    why: failing && `${failing.reason}: ${failing.message}`,
+    node: qualifiedName(node),
+    inSet: isInValidatorSet(consortium, node),
+    sealing: isSealing(node),
+    why: problems.join(' ') || undefined,
   };
+}
+
+/** The condition that explains why the chain's set and the spec disagree about a validator in another cluster. */
+function disagreement(consortium: Consortium, address: string | undefined): string | undefined {
+  const agreed = conditionOf(consortium, 'ValidatorsAgreed');
+  return address && agreed?.message.includes(address.toLowerCase()) ? `${agreed.reason}: ${agreed.message}` : undefined;
+}
+
+function headline(consortium: Consortium, rows: readonly ValidatorRow[]): string {
+  const { metadata, spec, status } = consortium;
+  const total = validatorCount(consortium);
+  const declared = `Consortium ${metadata.name}: ${count(spec.validators.length, 'validator')} declared`;
+  const quorum = `${quorumSize(total)} needed; the network tolerates losing ${faultTolerance(total)}`;
+  const states = rows.filter(({ inSet }) => inSet !== false).map(({ sealing }) => sealing);
+  const set = status?.validatorSet
+    ? `${total} in the set, ${quorum}`
+    : `${quorum} (from the spec; no node has reported the set yet)`;
+  return `${declared}, ${set}.${states.length > 0 ? ` Listed: ${countSealing(states)}.` : ''}`;
 }
 
 export function renderValidators(
@@ -102,15 +132,10 @@ export function renderValidators(
   const yesNo = (value: boolean | undefined) => (value === undefined ? '-' : value ? 'yes' : 'no');
   const tables = state.consortiums.map((consortium) => {
     const rows = validatorRows(consortium, state.quorumNodes, namespaces);
-    const declared = consortium.spec.validators.length;
-    const total = validatorCount(consortium);
-    if (total === 0)
+    if (validatorCount(consortium) === 0)
       return `Consortium ${consortium.metadata.name}: others run the validators, and no node has reported the set yet.\n`;
-    const inSet = consortium.status?.validatorSet ? `, ${total} in the set` : '';
-    const needed = Math.ceil((2 * total) / 3);
-    const sealing = rows.filter((row) => row.sealing === true && row.inSet !== false).length;
     return [
-      `Consortium ${consortium.metadata.name}: ${count(declared, 'validator')} declared${inSet}, ${needed} needed; the network tolerates losing ${Math.floor((total - 1) / 3)}.${declared > 0 ? ` Sealing: ${sealing} of the ${rows.length} listed.` : ''}`,
+      headline(consortium, rows),
       '',
       table([
         ['ORGANIZATION', 'NODE', 'ADDRESS', 'DECLARED', 'IN SET', 'SEALING', 'PROBLEM'],
