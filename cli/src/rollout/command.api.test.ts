@@ -46,3 +46,11 @@ test.each([
   expect(await rollout('resume', target)).toContain(`${target} resumed`);
   expect(await paused(path)).toBe(false);
 });
+
+test.each([
+  ['status --watch --timeout 0.001', /not completed after 0.001 s/],
+  ['status --timeout 1m', /--timeout needs --watch/],
+  ['pause --watch', /--watch applies only/],
+])('rollout %s fails for nodes that no operator has reported on', async (command, error) => {
+  await expect(rollout(...command.split(' '), consortium)).rejects.toThrow(error);
+});
