@@ -1,4 +1,5 @@
-/** Ordinary kubectl commands that must not cost a network of one validator its chain. */
+/** Ordinary kubectl commands that must not cost a network its chain, or make its status untrue. */
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
@@ -216,6 +217,105 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
       expect(await lease('.metadata.name')).not.toBe('');
       await kubectl('delete', 'consortium', NETWORK.name);
       await expect.poll(() => lease('.metadata.name'), POLL).toBe('');
+    });
+  },
+);
+
+describe.skipIf(!runsSlowScenarios() || !hasGoQuorum())(
+  'mistakes in the Consortium of four validators (nightly, GOQUORUM_BIN)',
+  { timeout: 480_000 },
+  () => {
+    const validators = ['a', 'b', 'c', 'd'];
+    let cluster: Cluster;
+
+    const kubectl = async (...args: string[]): Promise<string> =>
+      (await cluster.kubectl([...args, '-n', namespace], { timeoutMs: 200_000 })).stdout;
+    const patch = (spec: object) =>
+      kubectl('patch', 'consortium', NETWORK.name, '--type=merge', '-p', JSON.stringify({ spec }));
+    const statusOf = async () =>
+      (JSON.parse(await kubectl('get', 'consortium', NETWORK.name, '-o', 'json')) as Consortium).status;
+    const reasonOf = (object: string) =>
+      kubectl('get', object, '-o', 'jsonpath={.status.conditions[?(@.type=="Ready")].reason}');
+    const watch = () => quorum(cluster, 'rollout', 'status', NETWORK.name, '--watch', '--timeout=4m');
+
+    beforeAll(async () => {
+      ({ cluster } = await openSharedCluster());
+      await removeNetworks(cluster);
+      await createNamespace(cluster, NETWORK);
+      await applyManifests(cluster, [declaring(...validators), ...validators.map((name) => validator(NETWORK, name))]);
+      await waitForNodesReady(cluster, NETWORK, validators);
+    });
+    afterAll(() => cluster && removeNetworks(cluster));
+
+    test('a validator that loses only its entry goes on sealing, and is counted and reported', async () => {
+      await applyManifests(cluster, [declaring('a', 'b', 'c')]);
+      await expect.poll(() => reasonOf(`consortium/${NETWORK.name}`), POLL).toBe('ValidatorUndeclared');
+      const address = (await kubectl('get', 'quorumnode/d', '-o', 'jsonpath={.status.address}')).toLowerCase();
+      const latest = () =>
+        callNode<{ miner: string }>(cluster, NETWORK, 'a', 'eth_getBlockByNumber', ['latest', false]);
+      await expect.poll(async () => (await latest()).miner, POLL).toBe(address);
+      const set = await callNode<string[]>(cluster, NETWORK, 'a', 'istanbul_getValidators', ['latest']);
+      expect(await statusOf()).toMatchObject({
+        validatorSet: set.sort(),
+        summary: '1 organizations, 4/4 validators ready, 1 undeclared',
+      });
+      const { code, stdout } = await quorum(cluster, 'status', NETWORK.name, '--exit-code');
+      expect([code, stdout]).toEqual([1, expect.stringMatching(/4 of 4 sealing, 3 needed.*ValidatorUndeclared/s)]);
+      expect((await quorum(cluster, 'validators')).stdout).toMatch(/\/d .* no +yes +yes +ValidatorUndeclared/);
+    });
+
+    // The three declared validators would tolerate no failure, and need allow-halt.
+    test("a restart and a drain count the chain's four validators", async () => {
+      const pod = () => kubectl('get', 'pod/a-0', '-o', 'jsonpath={.metadata.uid}');
+      const before = await pod();
+      await quorum(cluster, 'restart', `${namespace}/a`);
+      expect(await watch()).toMatchObject({ code: 0, stdout: expect.stringContaining('4 of 4 nodes are up to date') });
+      expect(await pod()).not.toBe(before);
+
+      const host = await kubectl('get', 'pod/d-0', '-o', 'jsonpath={.spec.nodeName}');
+      await kubectl('cordon', host);
+      try {
+        await expect
+          .poll(async () => (await quorum(cluster, 'rollout', 'status')).stdout, POLL)
+          .toMatch(/Draining .*each of the 4 validators/);
+        const limits = await kubectl('get', 'pdb', '-o', 'jsonpath={.items[*].spec.maxUnavailable}');
+        expect(limits.split(' ').sort()).toEqual(['0', '0', '0', '1']);
+      } finally {
+        await kubectl('uncordon', host);
+      }
+      await applyManifests(cluster, [declaring(...validators)]);
+      await expect.poll(() => reasonOf(`consortium/${NETWORK.name}`), POLL).toBe('Running');
+    });
+
+    test('another network ID is refused, and a pod that gets one during a pause names it and can go back', async () => {
+      await expect(patch({ networkId: 7 })).rejects.toThrow(/spec\.networkId/);
+      await patch({ networkId: 83247 });
+      await patch({ networkId: 7, rollout: { paused: true } });
+      await expect.poll(() => reasonOf('quorumnode/d'), POLL).toBe('RolloutPaused');
+      await kubectl('delete', 'pod/d-0');
+      await expect.poll(() => reasonOf('quorumnode/d'), POLL).toBe('NetworkIdMismatch');
+      expect(await callNode(cluster, NETWORK, 'd', 'net_peerCount')).toBe('0x0');
+      expect(await reasonOf(`consortium/${NETWORK.name}`)).toBe('NetworkIdMismatch');
+      await expect(patch({ rollout: { paused: false } })).rejects.toThrow(/spec\.networkId/);
+
+      await patch({ networkId: null, rollout: { paused: false } });
+      const { code, stdout, stderr } = await watch();
+      expect(code, stdout + stderr).toBe(0);
+      expect(await statusOf()).toMatchObject({ networkId: 83247 });
+    });
+
+    test("the runbook's steps change the network ID of all nodes", async () => {
+      await patch({ networkId: 7, rollout: { paused: true } });
+      for (const name of validators)
+        await expect.poll(() => reasonOf(`quorumnode/${name}`), POLL).toBe('RolloutPaused');
+      await kubectl('delete', 'pods', ...validators.map((name) => `${name}-0`));
+      await expect.poll(async () => (await statusOf())?.networkId, POLL).toBe(7);
+      expect(await quorum(cluster, 'rollout', 'resume', NETWORK.name)).toMatchObject({ code: 0 });
+      await waitForNodesReady(cluster, NETWORK, validators);
+      const head = () => blockNumber(cluster, NETWORK, 'a');
+      const from = await head();
+      await expect.poll(head, POLL).toBeGreaterThan(from + 2);
+      expect(await callNode(cluster, NETWORK, 'a', 'net_version')).toBe('7');
     });
   },
 );
