@@ -3,7 +3,11 @@ import { isInFuture } from '@quorum-operator/common/kube/server-clock.ts';
 import { timestamp } from '../../base/timestamp.ts';
 import { withRetention } from '../../domain/backup/retention.ts';
 import { type Reason, reasons } from '../../domain/reasons/backup.ts';
-import { implausibleResources, withSettingWarnings } from '../../domain/workload/sizing/setting-warnings.ts';
+import {
+  implausibleResources,
+  type SettingWarnings,
+  withSettingWarnings,
+} from '../../domain/workload/sizing/setting-warnings.ts';
 import { readyFrom, setCondition, type Verdict } from '../../runtime/conditions.ts';
 import { lastUntil, nextAfter } from './cron.ts';
 import { type Finding, type Step, scheduleOf } from './decide.ts';
@@ -211,7 +215,7 @@ export function status(
   const schedule = found.some((finding) => finding.reason === reasons.ScheduleInvalid) ? undefined : scheduleOf(backup);
   const next = schedule && !backup.spec.suspend ? nextAfter(schedule, now) : undefined;
   const { running: _, nextSchedule: __, ...rest } = record;
-  const warnings = { QuantityImplausible: implausibleResources('spec.resources', backup.spec.resources) };
+  const warnings = settingWarnings(backup);
   const warned = withSettingWarnings(withLoads(conditions, loads, generation, now), warnings, generation, now);
   return {
     ...rest,
@@ -224,4 +228,8 @@ export function status(
       now,
     ),
   };
+}
+
+export function settingWarnings({ spec }: QuorumBackup): SettingWarnings {
+  return { QuantityImplausible: implausibleResources('spec.resources', spec.resources) };
 }

@@ -263,7 +263,10 @@ async function gatherNode(
   };
 }
 
-async function gatherImport(deps: GatherDeps, consortium: Consortium): Promise<ImportSource | undefined> {
+export async function gatherImport(
+  deps: { readonly client: Pick<GatherDeps['client'], 'get'> },
+  consortium: Consortium,
+): Promise<ImportSource | undefined> {
   const source = consortium.spec.genesis.import;
   if (!source) return undefined;
   if (source.genesis !== undefined) return { kind: 'text', text: source.genesis };

@@ -157,7 +157,7 @@ export function status(
   };
 }
 
-function settingWarnings({ signer, consortium }: SignerObservation): SettingWarnings {
+export function settingWarnings({ signer, consortium }: SignerObservation): SettingWarnings {
   const { module, database } = signer.spec;
   // By namespace, so that a signer that names another organization learns nothing about it.
   const problem = consortium?.status?.organizations?.find(

@@ -26,18 +26,14 @@ export function readTenants(
   consortium: Consortium | undefined,
 ): TenantsReading | undefined {
   if (node.spec.tenants === undefined) return undefined;
-  const { organizations, ...limits } = node.spec.tenants;
+  const { organizations: _, ...limits } = node.spec.tenants;
   if (mayHavePrivateState(informers, node)) {
     const problem =
       'The node serves no tenant, because its data was adopted or used with Tessera and may contain private state. Move spec.tenants to a new Member.';
     return { file: { tenants: [], limits }, problems: [problem] };
   }
   const hosted = new Map(tenantsOf(node, consortium).map(({ organization, namespace }) => [organization, namespace]));
-  const agreeing = new Set(
-    signersNaming(informers, node.spec.consortiumRef.name, node.spec.organization)
-      .filter(({ metadata, spec }) => metadata.namespace === hosted.get(spec.organization))
-      .map(({ spec }) => spec.organization),
-  );
+  const { unhosted, withoutSigner } = disagreements(informers, node, consortium);
   const { cas } = publishedCas(informers, node);
   const all = [...hosted].flatMap(([organization, namespace]): BoundCa[] => {
     // A tenant keeps its last good CA while its ConfigMap is damaged, or not cached yet after the operator's start.
@@ -53,14 +49,8 @@ export function readTenants(
   return {
     file: { tenants, limits },
     problems: [
-      ...about(
-        organizations.filter((name) => !hosted.has(name)),
-        'not a hosted organization of the Consortium.',
-      ),
-      ...about(
-        [...hosted.keys()].filter((name) => !agreeing.has(name)),
-        `no HsmSigner has spec.host.organization: ${node.spec.organization}.`,
-      ),
+      ...unhosted,
+      ...withoutSigner,
       ...about(
         damaged.map(([name]) => name),
         'its ConfigMap organization-ca has no usable CA.',
@@ -70,6 +60,30 @@ export function readTenants(
         'no room for more CA certificates. Use other nodes.',
       ),
     ],
+  };
+}
+
+/** Returns sentences about the listed tenants that the Consortium does not host, and those whose signer names no such host. */
+export function disagreements(
+  informers: Caches,
+  node: QuorumNode,
+  consortium: Consortium | undefined,
+): { unhosted: string[]; withoutSigner: string[] } {
+  const hosted = new Map(tenantsOf(node, consortium).map(({ organization, namespace }) => [organization, namespace]));
+  const agreeing = new Set(
+    signersNaming(informers, node.spec.consortiumRef.name, node.spec.organization)
+      .filter(({ metadata, spec }) => metadata.namespace === hosted.get(spec.organization))
+      .map(({ spec }) => spec.organization),
+  );
+  return {
+    unhosted: about(
+      (node.spec.tenants?.organizations ?? []).filter((name) => !hosted.has(name)),
+      'not a hosted organization of the Consortium.',
+    ),
+    withoutSigner: about(
+      [...hosted.keys()].filter((name) => !agreeing.has(name)),
+      `no HsmSigner has spec.host.organization: ${node.spec.organization}.`,
+    ),
   };
 }
 

@@ -116,7 +116,7 @@ export async function gather(deps: GatherDeps, tessera: TesseraNode, prepared: b
   };
 }
 
-function namesakeOf({ metadata, spec }: TesseraNode, tesseras: readonly TesseraNode[]): string | undefined {
+export function namesakeOf({ metadata, spec }: TesseraNode, tesseras: readonly TesseraNode[]): string | undefined {
   const age = ({ creationTimestamp = '', uid = '' }: KubeObject['metadata']) => `${creationTimestamp} ${uid}`;
   const older = tesseras.find(
     (other) =>

@@ -209,7 +209,7 @@ export function status(observation: TesseraObservation, result: Verdict, now: Da
   } as TesseraNodeStatus;
 }
 
-function settingWarnings({ tessera }: TesseraObservation): SettingWarnings {
+export function settingWarnings({ tessera }: TesseraObservation): SettingWarnings {
   const { resources, storage, database } = tessera.spec;
   return {
     QuantityImplausible: [

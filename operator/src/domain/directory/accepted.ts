@@ -13,10 +13,12 @@ import { DEPLOYMENTS, PERSISTENTVOLUMECLAIMS, PODS, STATEFULSETS } from '@quorum
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { type Finding, stalled } from '../../runtime/finding.ts';
-import type { Informers } from '../informers.ts';
+import type { StoreReader } from '../../runtime/store.ts';
 import type { Component } from '../workload/children/labels.ts';
 
-export type Caches = Pick<Informers, 'of'>;
+export interface Caches {
+  of<T extends KubeObject>(type: ResourceType<T>): StoreReader<T>;
+}
 
 const WORKLOAD_TYPES: readonly ResourceType[] = [STATEFULSETS, DEPLOYMENTS, PODS, PERSISTENTVOLUMECLAIMS];
 const COMPONENTS: Readonly<Record<MemberResource['kind'], readonly Component[]>> = {

@@ -1,11 +1,10 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
-import type { ControllerDeps } from '../deps.ts';
-import { standing } from '../directory/accepted.ts';
+import { type Caches, standing } from '../directory/accepted.ts';
 
 /** Names of the nodes that reference a signer, oldest first. */
-export function nodesOfSigner(informers: ControllerDeps['informers'], { metadata }: HsmSigner): string[] {
+export function nodesOfSigner(informers: Caches, { metadata }: HsmSigner): string[] {
   const age = ({ metadata: { creationTimestamp, name } }: QuorumNode): string => `${creationTimestamp} ${name}`;
   return (
     informers

@@ -76,7 +76,11 @@ export function readIssuers(
   );
 }
 
-export async function readSuppliedKeys(client: ReadClient, namespace: string, spec: IssuerSpec): Promise<JwksReading> {
+export async function readSuppliedKeys(
+  client: Pick<ReadClient, 'get'>,
+  namespace: string,
+  spec: IssuerSpec,
+): Promise<JwksReading> {
   const reference = spec.jwksConfigMapRef;
   if (!reference) return readJwks(spec.jwks ?? '', 'The field jwks');
   const source = `ConfigMap ${reference.name}, key ${reference.key}`;
@@ -86,7 +90,7 @@ export async function readSuppliedKeys(client: ReadClient, namespace: string, sp
 
 /** Reads a ConfigMap key as text. kubectl puts a UTF-16 file, as PowerShell writes it, into `binaryData`. */
 export async function readConfigMapText(
-  client: ReadClient,
+  client: Pick<ReadClient, 'get'>,
   namespace: string,
   { name, key }: { readonly name: string; readonly key: string },
 ): Promise<string | undefined> {

@@ -9,6 +9,7 @@ import { sealedKeySchema } from '@quorum-operator/common/formats/sealed-key.ts';
 import type { Secret } from '@quorum-operator/common/kube/manifests.ts';
 import { SECRETS } from '@quorum-operator/common/kube/resources.ts';
 import type { ReadDeps } from '../deps.ts';
+import type { Caches } from '../directory/accepted.ts';
 import { secretText } from '../pki/secrets.ts';
 import { readObject } from '../read-object.ts';
 import { baseSecretName, generationName, generationOf, KEY_LABEL, ROTATED_FOR_ANNOTATION } from './key-names.ts';
@@ -172,7 +173,7 @@ async function readVault(deps: ReadDeps, tessera: TesseraNode, { name, vault }: 
 
 /** @param namespace the organization's namespace */
 export function readSigners(
-  deps: Pick<ReadDeps, 'informers'>,
+  deps: { readonly informers: Caches },
   tessera: TesseraNode,
   namespace: string,
 ): Record<string, SignerReading> {
