@@ -22,11 +22,16 @@ const host = rules(text(253), {
   check: (self) => new RegExp(HOST).test(self) && !SERVICE_NAME.test(self),
 });
 
+/** The function `isCIDR` of Kubernetes' CEL. */
+export function isCidr(text: string): boolean {
+  return z.union([z.cidrv4(), z.cidrv6()]).safeParse(text).success && !/^::ffff:/i.test(text);
+}
+
 /** Stricter than other ranges, because a gateway does not start with one that it cannot parse. */
 const range = rules(cidr, {
   rule: 'isCIDR(self)',
   message: 'must be a CIDR range such as 203.0.113.0/24 or 2001:db8::/64',
-  check: (self) => z.union([z.cidrv4(), z.cidrv6()]).safeParse(self).success && !/^::ffff:/i.test(self),
+  check: isCidr,
 });
 
 const proxy = rules(

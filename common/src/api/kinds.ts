@@ -14,3 +14,8 @@ export const customResources = {
   ChecklistReport: resource('ChecklistReport', 'checklistreports', false),
   QuorumBackup: resource('QuorumBackup', 'quorumbackups', true),
 };
+
+/** Name of a kind's page in docs/reference. */
+export function referenceFile(kind: string): string {
+  return `${kind.replace(/(?<!^)[A-Z]/g, '-$&').toLowerCase()}.md`;
+}

@@ -71,8 +71,8 @@ export function notReserved(keys: readonly string[], why: string): Rule<Strings>
   };
 }
 
-const labelKey = text(KEY_LENGTH).regex(new RegExp(`^${KEY}$`));
-const labelValue = text(63, 0).regex(new RegExp(`^(${NAME})?$`));
+export const labelKey = text(KEY_LENGTH).regex(new RegExp(`^${KEY}$`));
+export const labelValue = text(63, 0).regex(new RegExp(`^(${NAME})?$`));
 
 export function stringMap(value: z.ZodString, ...more: Rule<Strings>[]): z.ZodRecord<z.ZodString, z.ZodString> {
   return rules(z.record(z.string(), value), validKeys, ...more).meta({ maxProperties: 64 });

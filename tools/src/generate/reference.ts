@@ -1,5 +1,6 @@
 import { reportSchema, schemas } from '@quorum-operator/common/api/crd.ts';
 import type { KindDefinition, ReportDefinition } from '@quorum-operator/common/api/definition.ts';
+import { referenceFile } from '@quorum-operator/common/api/kinds.ts';
 import type { StructuralSchema } from '@quorum-operator/common/api/structural.ts';
 import { GROUP, VERSION } from '@quorum-operator/common/base/names.ts';
 import { SHARED_TYPES, sharedTypeOf } from './shared-types.ts';
@@ -79,7 +80,7 @@ export function referenceIndex(definitions: readonly Described[]): string {
 }
 
 export function fileName(definition: Described): string {
-  return `${definition.resource.kind.replace(/(?<!^)[A-Z]/g, '-$&').toLowerCase()}.md`;
+  return referenceFile(definition.resource.kind);
 }
 
 interface Field {

@@ -15,7 +15,7 @@ async function main(args: string[]): Promise<void> {
   const plain = options.registry.plainHttp ? ' --plain-http' : '';
   output.block(
     [
-      `Files: ${options.out} (install.yaml and the SBOM are also in ${files})`,
+      `Files: ${options.out} (install.yaml, the SBOM and the JSON schemas are also in ${files})`,
       'Install with one of:',
       `  helm install quorum-operator ${chart.url} --version ${chart.version} -n quorum-system --create-namespace${plain}`,
       `  kubectl apply --server-side -f ${join(options.out, 'install.yaml')}`,

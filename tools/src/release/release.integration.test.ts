@@ -71,6 +71,8 @@ describe.skipIf(!possible)('a release to docker-registry, with helm', () => {
         expect(text).not.toContain('registry.example');
       }
 
+      expect(JSON.parse(read('quorumnode_v1alpha1.json')).properties.kind).toEqual({ enum: ['QuorumNode'] });
+
       const { dependencies }: Sbom = JSON.parse(read('sbom.cdx.json'));
       const content = (name: string) =>
         dependencies.find(({ ref }) => ref.startsWith(`pkg:oci/${name}@`))?.dependsOn.join();

@@ -16,6 +16,7 @@ import type { ReleaseOptions } from './options.ts';
 import { choosePlatforms, type PlatformChoice } from './platforms.ts';
 import { publishChart, publishIndex } from './publish.ts';
 import { buildSbom, type InventoriedImage } from './sbom.ts';
+import { schemaFiles } from './schemas.ts';
 
 /** The quickest build comes first, so that a missing push permission is found early. */
 const IMAGES = ['softhsm', 'operator', 'signer-sidecar', 'cli'] as const;
@@ -27,7 +28,7 @@ export interface Release extends PlatformChoice {
   readonly images: Readonly<Record<(typeof IMAGES)[number], string>>;
   /** `file` is in the output directory. */
   readonly chart: { readonly file: string; readonly url: string; readonly version: string };
-  /** An image that holds only install.yaml and sbom.cdx.json. */
+  /** An image that holds only install.yaml, sbom.cdx.json and the JSON schemas. */
   readonly files: string;
 }
 
@@ -55,6 +56,7 @@ export async function release(options: ReleaseOptions, log: Log): Promise<Releas
     const settings = { images: values, version, pullSecret };
     const chart = await packageChart(helm, settings, { scratch, out });
     await writeFile(join(out, 'install.yaml'), await releasedInstallYaml(join(out, chart.file), version));
+    for (const [name, schema] of schemaFiles()) await writeJson(join(out, name), schema);
     const files = await publishFiles(work, out);
     // Publish the chart last, so that it never refers to a missing image.
     await publishChart(session, helm, join(out, chart.file));
@@ -127,7 +129,7 @@ function publishImages(work: Work): Promise<InventoriedImage[]> {
 /** An ordinary image, because every registry accepts one and every mirroring tool copies it. */
 async function publishFiles({ engine, session, version, scratch }: Work, out: string): Promise<string> {
   const context = await mkdtemp(join(scratch, 'files-'));
-  const names = ['install.yaml', 'sbom.cdx.json'];
+  const names = ['install.yaml', 'sbom.cdx.json', ...schemaFiles().keys()];
   for (const name of names) await copyFile(join(out, name), join(context, name));
   const dockerfile = join(context, 'Dockerfile');
   await writeFile(dockerfile, `FROM scratch\nCOPY ${names.join(' ')} /\nCMD ["none"]\n`);
