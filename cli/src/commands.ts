@@ -10,6 +10,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
       async () => (await import('./status/command.ts')).status,
     ],
     ['doctor', 'Check that the cluster can run a network', async () => (await import('./doctor/command.ts')).doctor],
+    ['validate', 'Check manifests without a cluster', async () => (await import('./validate/command.ts')).validate],
     [
       'checklist',
       'Show, sign or verify the security checklist',

@@ -160,6 +160,17 @@ test.each([
   expect(run(...command.split(' '))).toMatchObject({ status: 1, stderr: expect.stringMatching(message) });
 });
 
+test('validate evaluates the rules without a cluster, and the licences of its libraries are included', () => {
+  const example = join(root, 'examples/consortium.yaml');
+  expect(run('validate', '-f', example)).toMatchObject({ status: 0, stderr: '' });
+  expect(run('validate', '-f', example, '--as-production')).toMatchObject({
+    status: 1,
+    stdout: expect.stringContaining('error FieldValueRequired: QuorumNode demo-alpha/alpha-member, spec.image'),
+  });
+  const licences = readFileSync(join(packageDirectory, 'THIRD-PARTY-LICENSES'), 'utf8');
+  expect(licences).toMatch(/^@marcbachmann\/cel-js \S+: MIT$[\s\S]+^ajv \S+: MIT$/m);
+});
+
 test('checklist verify works without a cluster', () => {
   const page = join(folder, 'page.html');
   writeFileSync(page, renderHtml(buildView(report(), new Date())) + unsignedFooter);

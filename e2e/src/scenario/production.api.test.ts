@@ -2,6 +2,7 @@
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { validateManifests } from '@quorum-operator/cli/validate/report.ts';
 import { installCrds } from '@quorum-operator/common/test/api-fixture.ts';
 import { ApiClient, type Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
@@ -62,6 +63,18 @@ describe.skipIf((await findProgram('envsubst')) === undefined)('examples/product
     const custom = all.filter(({ apiVersion }) => apiVersion !== 'v1');
     expect(new Set(custom.map(({ spec }) => spec.environment))).toEqual(new Set(['Production']));
     expect(all.filter(({ kind }) => kind === 'QuorumNode' || kind === 'TesseraNode')).toHaveLength(ISOLATED_PODS);
+  });
+
+  test('kubectl quorum validate finds nothing wrong with the whole network', async () => {
+    const templates = [
+      ['1-namespaces.yaml'],
+      ['3-consortium.yaml'],
+      ...ORGANIZATIONS.map((name) => ['4-organization.yaml', `${name}.env`]),
+      ['5-member.yaml', 'alpha.env'],
+    ];
+    const files = templates.map(async (args) => ({ name: args.join(' '), text: await fill(...args) }));
+    const { findings } = await validateManifests(await Promise.all(files));
+    expect(findings.filter(({ severity }) => severity !== 'NotChecked')).toEqual([]);
   });
 
   test("a signer with its own gateways admits the organization's applications", async () => {
