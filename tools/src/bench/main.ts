@@ -30,6 +30,7 @@ import { networkBench } from './signer/network.ts';
 import { signerBench } from './signer/signer.ts';
 import { idleMemoryBench } from './tenants/idle-memory.ts';
 import { idleTenantsBench, tenantTransferBench } from './tenants/tenants.ts';
+import { validateBench } from './validate.ts';
 
 const benches: readonly Bench[] = [
   signerBench,
@@ -53,6 +54,7 @@ const benches: readonly Bench[] = [
   idleTenantsBench,
   idleMemoryBench,
   tenantTransferBench,
+  validateBench,
   ledgerBench,
   bringUpBench,
   steadyBench,
