@@ -12,6 +12,16 @@ test('finds the line of a field in a List, or that of its nearest parent', () =>
   expect(fields.map((field) => second!.lineOf(field))).toEqual([7, 11, 8, 7]);
 });
 
+test.each([
+  ['lone CRs', '# comment\ra: 1\r---\ra: 2'],
+  ['a sequence of JSON objects', '{\n"a": 1\n}\n{"a": 2}'],
+  ['a repeated key in another kind', 'a: 0\na: 1\n---\na: 2'],
+])('reads a file with %s', (_, text) => {
+  const manifests = parse(text);
+  expect(manifests.map(({ content }) => content)).toEqual([{ a: 1 }, { a: 2 }]);
+  expect(manifests[1]!.lineOf(['a'])).toBe(4);
+});
+
 test('resolves anchors and merge keys', () => {
   expect(parse('a: &x { b: 1, c: 2 }\nd: { <<: *x, c: 3 }')[0]!.content).toEqual({
     a: { b: 1, c: 2 },
@@ -20,7 +30,7 @@ test('resolves anchors and merge keys', () => {
 });
 
 test.each([
-  ['a repeated key', 'password: hunter2\npassword: hunter2', 2],
+  ['a repeated key', 'apiVersion: quorum-operator.io/v1alpha1\na: hunter2\na: hunter2', 3],
   ['a bad block scalar', 'a: 1\npassword: >hunter2\n', 2],
   ['an unknown alias', 'password: *hunter2', 1],
   ['an alias that contains itself', '&hunter2 { kind: List, items: [*hunter2] }', 1],

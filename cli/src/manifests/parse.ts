@@ -1,3 +1,4 @@
+import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import type { ManifestFile } from './files.ts';
 import { type FieldPath, isMapping, type Problem } from './problem.ts';
@@ -21,14 +22,17 @@ const MAX_ALIAS_COUNT = 10_000;
 export function parseManifests({ name: file, text }: ManifestFile): Manifest[] {
   const lineCounter = new LineCounter();
   const options = { schema: 'failsafe', customTags: KUBECTL_SCALARS, merge: true, logLevel: 'silent' } as const;
-  const documents = parseAllDocuments(text, { ...options, lineCounter, prettyErrors: false });
+  const documents = parseAllDocuments(asYaml(text), { ...options, lineCounter, prettyErrors: false });
   return documents.flatMap((document): Manifest[] => {
     const lineOf = (field: FieldPath): number => lineCounter.linePos(offsetOf(document, field)).line;
     // The parser's own messages can quote the text, which may be that of a Secret.
     const refused = (cause: string, line: number): Manifest[] => [
       { file, content: undefined, syntax: syntaxProblem(cause), lineOf: () => line },
     ];
-    const [error] = document.errors;
+    // kubectl takes the last of two equal keys, and other projects' charts print some.
+    const isOthers =
+      isMap(document.contents) && !document.has('items') && !String(document.get('apiVersion')).startsWith(GROUP);
+    const error = document.errors.find(({ code }) => code !== 'DUPLICATE_KEY' || !isOthers);
     if (error) return refused(error.code.toLowerCase().replaceAll('_', ' '), lineCounter.linePos(error.pos[0]).line);
     try {
       // The copy shares no objects between aliases, and fails for an alias that contains itself.
@@ -38,6 +42,12 @@ export function parseManifests({ name: file, text }: ManifestFile): Manifest[] {
       return refused('an alias that cannot be resolved', lineOf([]));
     }
   });
+}
+
+/** The parser knows neither a lone CR as a line end, nor the sequence of JSON objects that kubectl and jq print. */
+function asYaml(text: string): string {
+  const lines = text.replace(/\r\n?/g, '\n');
+  return lines.startsWith('{') ? lines.replaceAll('}\n{', '}\n--- {') : lines;
 }
 
 function syntaxProblem(cause: string): Problem {

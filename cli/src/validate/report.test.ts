@@ -114,6 +114,11 @@ describe('between resources', () => {
       (named) => delete named('demo-bravo').metadata.labels,
       'Error NamespaceNotOurs spec.organizations[1]',
     ],
+    [
+      'a Tessera with the name of a node',
+      (named, all) => all.push({ ...named('alpha-tessera'), metadata: named('alpha-member').metadata }),
+      'Error NameConflict metadata.name',
+    ],
     ['discovery', (named) => (named('demo').spec.discovery = 'Enabled'), 'Error DiscoveryUnsupported spec.discovery'],
     [
       'an embedded database at two nodes',

@@ -38,7 +38,7 @@ export interface Report {
 
 const NEEDS_CLUSTER: readonly string[] = [
   'Changes to a running network: immutable fields, removed keys, token replacements and the height of the chain.',
-  "The cluster's admission policies, including the chart's, and its quotas and existing namespaces.",
+  "The cluster's admission policies, including the chart's, its quotas, and names that other objects have taken.",
   "The operator's configuration, such as its default images and the hosts from which it may fetch keys.",
   'Keys, images, HSMs, vaults, databases and identity providers.',
 ];
@@ -138,7 +138,11 @@ function duplicateOf({ file, lineOf }: Manifest): Problem {
 function weigh(problem: Problem, refusedKinds: ReadonlySet<string | undefined>, options: ValidateOptions): Problem {
   const { absent, reason, severity, remedy } = problem;
   if (absent !== undefined && options.partial) {
-    return { ...problem, severity: 'NotChecked', remedy: `Add the ${absent} to the input to check it.` };
+    const message =
+      absent === 'Consortium'
+        ? "The Consortium is not in the input. Without it, the resource's references are not checked either."
+        : `In the input alone: ${problem.message}`;
+    return { ...problem, severity: 'NotChecked', message, remedy: `Add the ${absent} to the input to check it.` };
   }
   if (absent !== undefined && (refusedKinds.has(absent) || refusedKinds.has(undefined))) {
     const message = `The ${absent} is missing, or is one of the manifests with errors.`;

@@ -1,6 +1,7 @@
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { membershipFinding } from '@quorum-operator/common/api/membership.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
 import { FIELD_MANAGER, objectNames } from '@quorum-operator/common/base/names.ts';
 import {
@@ -20,12 +21,14 @@ import {
 } from '@quorum-operator/common/kube/types.ts';
 import { controllerOf, NAME_CONFLICT_LOSS, NameConflictError } from '../../../runtime/ownership.ts';
 import type { ControllerDeps } from '../../deps.ts';
+import type { Caches } from '../../directory/accepted.ts';
 import { podName } from '../pod-status/pod.ts';
 import { followNamespace } from './follow.ts';
 import { type NameHolder, nameHolder } from './name-holder.ts';
 
 type Resource = QuorumNode | TesseraNode | HsmSigner;
 type NameDeps = Pick<ControllerDeps, 'client' | 'informers'>;
+type Reader = { readonly informers: Caches };
 
 /**
  * Ends the reconcile of a resource whose name is taken. Call it before reading any child by name.
@@ -48,11 +51,11 @@ export async function requireName(deps: NameDeps, resource: Resource): Promise<v
 }
 
 /** Returns the holder of the resource's name, unless that is the resource itself. */
-export function otherHolder(deps: Pick<NameDeps, 'informers'>, resource: Resource): NameHolder | undefined {
+export function otherHolder(deps: Reader, resource: Resource): NameHolder | undefined {
   const { informers } = deps;
   const key = keyOf(resource);
   const isMember = (one: Resource): boolean =>
-    !membershipFinding(one, informers.consortiums.get({ name: one.spec.consortiumRef.name }), 'Either');
+    !membershipFinding(one, informers.of(CONSORTIUMS).get({ name: one.spec.consortiumRef.name }), 'Either');
   // A StatefulSet would mount the claim that a deleted resource of another kind left behind.
   const claim = informers.of(PERSISTENTVOLUMECLAIMS).get({ ...key, name: `data-${podName(key.name)}` });
   const holder = nameHolder({
@@ -71,11 +74,8 @@ function mountsClaim(resource: Resource): boolean {
   return resource.kind === 'QuorumNode';
 }
 
-function resourcesNamed(
-  { informers }: Pick<NameDeps, 'informers'>,
-  key: { namespace?: string; name: string },
-): Resource[] {
-  return [informers.quorumNodes, informers.tesseraNodes, informers.hsmSigners].flatMap(
+function resourcesNamed({ informers }: Reader, key: { namespace?: string; name: string }): Resource[] {
+  return [informers.of(QUORUMNODES), informers.of(TESSERANODES), informers.of(HSMSIGNERS)].flatMap(
     (view): Resource | [] => view.get(key) ?? [],
   );
 }
