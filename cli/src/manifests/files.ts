@@ -18,13 +18,15 @@ const RENDERERS: ReadonlyMap<string, string> = new Map([
 
 /**
  * Reads files, folders with their subfolders, and `-` for standard input. A file that two paths lead to is read once.
- * @throws Error if a path cannot be read, or a folder must be rendered first
+ * @throws Error if a path cannot be read, standard input is empty, or a folder must be rendered first
  */
 export async function readFiles(paths: readonly string[]): Promise<ManifestFile[]> {
   const files = new Map<string, ManifestFile>();
   for (const path of new Set(paths)) {
     if (path === '-') {
-      files.set(path, { name: '<stdin>', text: decodeText(await buffer(process.stdin)) });
+      const text = decodeText(await buffer(process.stdin));
+      if (text.trim() === '') throw new Error('standard input is empty. Check the command that prints the manifests');
+      files.set(path, { name: '<stdin>', text });
       continue;
     }
     for (const name of await filesAt(path)) files.set(resolve(name), { name, text: decodeText(await readFile(name)) });

@@ -29,6 +29,11 @@ test('exits with 1 for an error in standard input, and with 0 if the input is pa
   expect(partial.stdout).toContain('singer');
 });
 
+test('fails if the command before it in a pipe prints nothing, even with another file', async () => {
+  const { code, stderr } = await runPlugin(['validate', '-f', '-', '-f', write('valid.yaml', valid)]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('standard input is empty')]);
+});
+
 test.each([
   ['a byte order mark', `\ufeff${mistyped}`],
   ['Windows line ends', mistyped.replaceAll('\n', '\r\n')],

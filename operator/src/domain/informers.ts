@@ -45,6 +45,7 @@ import type { Logger } from 'pino';
 import { keepForeignFields } from '../runtime/additions.ts';
 import { Informer, type InformerOptions, type InformerView } from '../runtime/informer.ts';
 import { NamespacedView } from '../runtime/namespaced-view.ts';
+import type { StoreReader } from '../runtime/store.ts';
 import { removalTaints } from './node-drain.ts';
 
 export const CLUSTER_WIDE: readonly ResourceType[] = [
@@ -81,6 +82,11 @@ const NAMESPACE_TIMES = { backoffMs: 200 };
 
 /** Minimum interval between forced retries of a namespace's informers. */
 const KICK_MS = 2_000;
+
+/** The part of `Informers` that lookups need. The plugin provides it from manifests. */
+export interface Caches {
+  of<T extends KubeObject>(type: ResourceType<T>): StoreReader<T>;
+}
 
 export interface InformersOptions {
   log?: Logger;

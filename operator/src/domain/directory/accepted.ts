@@ -13,12 +13,10 @@ import { DEPLOYMENTS, PERSISTENTVOLUMECLAIMS, PODS, STATEFULSETS } from '@quorum
 import type { KubeObject, ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { getCondition } from '../../runtime/conditions.ts';
 import { type Finding, stalled } from '../../runtime/finding.ts';
-import type { StoreReader } from '../../runtime/store.ts';
+import type { Caches } from '../informers.ts';
 import type { Component } from '../workload/children/labels.ts';
 
-export interface Caches {
-  of<T extends KubeObject>(type: ResourceType<T>): StoreReader<T>;
-}
+export type { Caches };
 
 const WORKLOAD_TYPES: readonly ResourceType[] = [STATEFULSETS, DEPLOYMENTS, PODS, PERSISTENTVOLUMECLAIMS];
 const COMPONENTS: Readonly<Record<MemberResource['kind'], readonly Component[]>> = {

@@ -21,7 +21,7 @@ import {
 } from '@quorum-operator/common/kube/types.ts';
 import { controllerOf, NAME_CONFLICT_LOSS, NameConflictError } from '../../../runtime/ownership.ts';
 import type { ControllerDeps } from '../../deps.ts';
-import type { Caches } from '../../directory/accepted.ts';
+import type { Caches } from '../../informers.ts';
 import { podName } from '../pod-status/pod.ts';
 import { followNamespace } from './follow.ts';
 import { type NameHolder, nameHolder } from './name-holder.ts';
