@@ -1,7 +1,7 @@
 /** Keys and list indexes from the root of a manifest. */
 export type FieldPath = readonly (string | number)[];
 
-/** What a check says about one resource. */
+/** An error, a warning or a skipped check, for one resource. */
 export interface Problem {
   readonly severity: 'Error' | 'Warning' | 'NotChecked';
   readonly field: FieldPath;

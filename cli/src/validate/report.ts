@@ -32,7 +32,7 @@ export interface Report {
   readonly otherDocuments: number;
   /** In the order of the input. */
   readonly findings: readonly Finding[];
-  /** What is never checked without a cluster. */
+  /** Descriptions of the checks that need a cluster. */
   readonly notChecked: readonly string[];
 }
 
