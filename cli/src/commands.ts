@@ -11,6 +11,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
     ],
     ['doctor', 'Check that the cluster can run a network', async () => (await import('./doctor/command.ts')).doctor],
     ['validate', 'Check manifests without a cluster', async () => (await import('./validate/command.ts')).validate],
+    ['plan', 'Show what applying manifests would do', async () => (await import('./plan/command.ts')).plan],
     [
       'checklist',
       'Show, sign or verify the security checklist',
@@ -122,7 +123,7 @@ export async function rootCommand(selected: readonly (string | undefined)[]): Pr
     usage: ['COMMAND [options]', 'COMMAND --help', '--version'],
     description: `Manage GoQuorum networks that run under quorum-operator. Commands use your kubeconfig and your RBAC permissions. Those that only call a gateway, such as pay, approvals and proxy, need neither with --url.
 
-Exit codes: 0 on success, 1 if the command or its check fails, 2 if arguments are missing (the help is printed). pay, call, approvals approve, statement and events have further exit codes.`,
+Exit codes: 0 on success, 1 if the command or its check fails, 2 if arguments are missing (the help is printed). plan, pay, call, approvals approve, statement and events have further exit codes.`,
     subcommands: await Promise.all(subcommands),
   });
 }

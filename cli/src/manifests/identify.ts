@@ -43,7 +43,7 @@ export function identify(content: unknown, fallback: string | undefined): Identi
     const { kind, namespaced } = definition.resource;
     const metadata = isMapping(content.metadata) ? content.metadata : {};
     const namespace = namespaced ? metadata.namespace || fallback : undefined;
-    const title = `${kind} ${[namespace, metadata.name].filter((part) => typeof part === 'string').join('/')}`;
+    const title = titleOf({ kind, metadata: { namespace, name: metadata.name } });
     const placed = { ...content, metadata: { ...metadata, namespace: namespace ?? null } };
     return { kind: 'resource', definition, content: placed, title, lacksNamespace: namespaced && !namespace };
   }
@@ -57,4 +57,15 @@ export function identify(content: unknown, fallback: string | undefined): Identi
   if (!object) return { kind: 'other' };
   const namespace = object.kind === 'ConfigMap' ? object.metadata.namespace || fallback : undefined;
   return { kind: 'context', object: { ...object, metadata: { ...object.metadata, namespace } } };
+}
+
+/** Such as `QuorumNode demo-alpha/member`. */
+export function titleOf({
+  kind,
+  metadata,
+}: {
+  kind: string;
+  metadata: { namespace?: unknown; name: unknown };
+}): string {
+  return `${kind} ${[metadata.namespace, metadata.name].filter((part) => typeof part === 'string').join('/')}`;
 }

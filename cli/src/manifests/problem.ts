@@ -11,6 +11,8 @@ export interface Problem {
   readonly remedy: string;
   /** Kind of the resource whose absence from the input is the problem. */
   readonly absent?: string | undefined;
+  /** The step of the resource's controller that the problem holds back, such as `template`. */
+  readonly blocks?: string | undefined;
 }
 
 /** Parses a field such as `spec.keys[0].name`. */

@@ -1,5 +1,6 @@
 import { printable } from '../base/printable.ts';
-import type { Finding, Report } from './report.ts';
+import type { Finding } from '../manifests/entries.ts';
+import type { Report } from './report.ts';
 
 /** Prints the errors last, so that they end up beside the summary in a terminal or a CI log. */
 export function renderReport({ resources, otherDocuments, findings, notChecked }: Report): string {

@@ -63,7 +63,8 @@ const rules: IForbiddenRuleType[] = [
     name: 'sidecar-by-contract',
     comment: 'The operator and the CLI know the sidecar only through common/.',
     from: { path: '^(operator|cli)/src/', pathNot: TESTS },
-    to: { path: '^signer-sidecar/' },
+    // `plan` describes an edit in the words of an administrators' change. See ADR 0093.
+    to: { path: '^signer-sidecar/', pathNot: '^signer-sidecar/src/features/configuration/preview\\.ts$' },
   },
   {
     name: 'independent-controllers',

@@ -30,9 +30,10 @@ export function error(reason: string, field: string, message: string, absent?: s
 export function lastingProblems(findings: readonly Finding[], fields: Fields): Problem[] {
   return findings
     .filter(({ kind, reason }) => kind === 'stalled' || reason in ABSENT_KINDS)
-    .map(({ reason, message }) =>
-      error(reason, fields[reason] ?? MEMBERSHIP_FIELDS[reason] ?? 'spec', message, ABSENT_KINDS[reason]),
-    );
+    .map(({ reason, message, blocks }) => ({
+      ...error(reason, fields[reason] ?? MEMBERSHIP_FIELDS[reason] ?? 'spec', message, ABSENT_KINDS[reason]),
+      blocks,
+    }));
 }
 
 export function warnings(settings: SettingWarnings): Problem[] {

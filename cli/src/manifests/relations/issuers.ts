@@ -17,7 +17,7 @@ export async function issuerProblems(
     if (isFetched(spec) || (name !== undefined && !informers.of(CONFIGMAPS).get({ namespace, name }))) continue;
     const keys = await readSuppliedKeys(client, namespace, spec);
     const finding = issuerFinding([{ issuer: spec.issuer, audience, field, keys }]);
-    if (finding) problems.push(error(finding.reason, field, finding.message));
+    if (finding) problems.push({ ...error(finding.reason, field, finding.message), blocks: 'template' });
   }
   return problems;
 }

@@ -17,7 +17,26 @@ const compiled = new WeakMap<Rule, CompiledRule>();
  * @param previous the value that `value` replaces, for the rules about changes
  */
 export function brokenRules(schema: StructuralSchema, value: unknown, previous: unknown): Refusal[] {
-  return walk(schema, celValue(schema, value), previous === undefined ? undefined : celValue(schema, previous), []);
+  const oldSelf = previous === undefined ? undefined : celValue(schema, inOrderOf(schema, previous, value));
+  return walk(schema, celValue(schema, value), oldSelf, []);
+}
+
+/** Sorts the sets and keyed lists of `value` like those of `model`, because Kubernetes compares them without order. */
+function inOrderOf(schema: StructuralSchema | undefined, value: unknown, model: unknown): unknown {
+  if (isMapping(value) && isMapping(model)) {
+    const child = (name: string): unknown =>
+      inOrderOf(schema?.properties?.[name] ?? schema?.additionalProperties, value[name], model[name]);
+    return Object.fromEntries(Object.keys(value).map((name) => [name, child(name)]));
+  }
+  const type = schema?.['x-kubernetes-list-type'] ?? 'atomic';
+  if (!Array.isArray(value) || !Array.isArray(model) || type === 'atomic') return value;
+  const identity = (item: Record<string, unknown>): unknown =>
+    schema!['x-kubernetes-list-map-keys']?.map((key) => item[key]).join('\0') ?? item;
+  const indexes = new Map(model.map((item, index) => [identity(item), index]));
+  const indexOf = (item: Record<string, unknown>): number => indexes.get(identity(item)) ?? model.length;
+  return value
+    .toSorted((one, other) => indexOf(one) - indexOf(other))
+    .map((item) => inOrderOf(schema!.items, item, model[indexOf(item)]));
 }
 
 /** Integers become bigints, and objects become Maps with escaped field names. */

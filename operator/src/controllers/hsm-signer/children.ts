@@ -237,7 +237,7 @@ async function applyPostgres(deps: ChildDeps, observation: SignerObservation, pa
   await replaceOutdatedPod(deps, observation);
 }
 
-function postgresPlan(
+export function postgresPlan(
   { signer, consortium, operator }: SignerObservation,
   live: StatefulSet | undefined,
 ): PostgresPlan {

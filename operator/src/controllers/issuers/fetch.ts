@@ -27,7 +27,7 @@ export async function fetchKeys(
   spec: IssuerSpec,
   allowedHosts: readonly string[],
 ): Promise<Keys> {
-  if (spec.kubernetes) return { jwks: await fetchClusterKeys(client, spec.issuer), keySource: { from: 'kubernetes' } };
+  if (spec.kubernetes) return { jwks: await fetchClusterKeys(client, spec.issuer), keySource: keySourceOf(spec) };
   const reference = spec.caConfigMapRef;
   const ca = reference && (await readConfigMapText(client, namespace, reference))?.trim();
   if (reference && !ca?.includes('-----BEGIN CERTIFICATE-----')) {
@@ -35,9 +35,14 @@ export async function fetchKeys(
       `ConfigMap ${reference.name}, key ${reference.key}, is missing or contains no PEM certificate`,
     );
   }
-  const jwks = await fetchOverHttps(spec, { allowedHosts, ca });
+  return { jwks: await fetchOverHttps(spec, { allowedHosts, ca }), keySource: keySourceOf(spec, ca) };
+}
+
+/** Identifies where an issuer's keys are fetched. Administrators confirm this source instead of the keys. */
+export function keySourceOf(spec: IssuerSpec, ca?: string): Keys['keySource'] {
+  if (spec.kubernetes) return { from: 'kubernetes' };
   const url = spec.jwksUri ?? discoveryUrl(spec.issuer);
-  return { jwks, keySource: { from: displayUrl(new URL(url)), sha256: hash('sha256', JSON.stringify([url, ca])) } };
+  return { from: displayUrl(new URL(url)), sha256: hash('sha256', JSON.stringify([url, ca])) };
 }
 
 /** Ignores the document's `jwks_uri`, so the operator's credentials go to the API server only. */

@@ -52,7 +52,7 @@ function receivesBlocks(node: QuorumNode, validators: number): boolean {
  * Whether the hosted nodes are the whole network, and each is needed for a quorum. No node then stays on the old ID, and
  * a rollout with `allow-halt` restarts all of them.
  */
-function haltsAtFirstRestart(nodes: readonly QuorumNode[], validators: number): boolean {
+export function haltsAtFirstRestart(nodes: readonly QuorumNode[], validators: number): boolean {
   const isWholeNetwork = nodes.every(({ status }) => status?.validator && (status.peers ?? 0) < nodes.length);
   return isWholeNetwork && nodes.length === validators && quorumSize(validators) === validators;
 }

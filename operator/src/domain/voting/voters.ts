@@ -6,6 +6,10 @@ import type { VotingNode } from './ballot.ts';
 /** Annotation on a validator's QuorumNode that stops it from voting other nodes in or out. */
 export const WITHHOLD_VOTES_ANNOTATION = 'quorum-operator.io/withhold-votes';
 
+export function withholdsVotes({ metadata }: QuorumNode): boolean {
+  return (metadata.annotations?.[WITHHOLD_VOTES_ANNOTATION] ?? 'false') !== 'false';
+}
+
 type Informers = Pick<ControllerDeps['informers'], 'of'>;
 
 export function votingNodes(informers: Informers, nodes: readonly QuorumNode[]): VotingNode[] {
@@ -23,7 +27,7 @@ export function queryableNodes(informers: Informers, nodes: readonly QuorumNode[
       name: `${node.metadata.namespace}/${node.metadata.name}`,
       organization: node.spec.organization,
       address: node.status!.address!,
-      withholds: (node.metadata.annotations?.[WITHHOLD_VOTES_ANNOTATION] ?? 'false') !== 'false',
+      withholds: withholdsVotes(node),
       target: gatewayTarget(informers, node),
     }));
 }

@@ -26,6 +26,8 @@ export interface ForkDecision {
   readonly accepted: readonly Fork[];
   /** Length of one rollout over all nodes, in blocks. A transition closer than this is refused. */
   readonly margin: number;
+  /** First block at which a new transition is accepted. Undefined while the height is unknown. */
+  readonly earliest?: number | undefined;
   /** Reason why the spec is not fully applied. */
   readonly refusal?: string | undefined;
 }
@@ -78,7 +80,7 @@ export function decideForks(input: ForkInput): ForkDecision {
     return false;
   });
   const accepted = [...kept, ...added].map(forkOf).sort((a, b) => a.block - b.block);
-  return { accepted, margin, ...(refusals.length > 0 ? { refusal: refusals.join(' ') } : {}) };
+  return { accepted, margin, earliest, ...(refusals.length > 0 ? { refusal: refusals.join(' ') } : {}) };
 }
 
 /**
