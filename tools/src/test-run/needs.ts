@@ -34,6 +34,7 @@ const LONG_FILES = [
   'e2e/src/payments/concurrency.integration.test.ts',
   'e2e/src/payments/large-inputs.integration.test.ts',
   'e2e/src/signer/big-run.integration.test.ts',
+  'cli/src/plan/operator.api.test.ts',
   'operator/src/broken-tenant.api.test.ts',
   'operator/src/controllers/quorum-node/rollout/faults.api.test.ts',
   'operator/src/sequences.api.test.ts',

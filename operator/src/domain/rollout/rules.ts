@@ -61,6 +61,8 @@ export interface RolloutInput {
   /** Whether the node's latest block is recent. Undefined if the node does not respond. */
   readonly fresh: boolean | undefined;
   readonly head?: number | undefined;
+  /** Seconds since the pod was first found to be outdated. */
+  readonly outdatedSeconds?: number | undefined;
   /** Seconds since `fresh` became false. */
   readonly staleSeconds?: number | undefined;
   /** Number of other validators that this node is connected to. Undefined if unknown. */
@@ -210,6 +212,9 @@ function memberRollout(input: RolloutInput, stopBecause: (why: string) => Rollou
 /** Time until every other node's status has been refreshed. A serving node is reconciled twice a minute. */
 const STATUS_REFRESH_SECONDS = 40;
 
+/** Time for one edit of the Consortium, or one apply of several nodes, to reach every node's StatefulSet. */
+const SPREAD_SECONDS = 4;
+
 function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rollout): Rollout {
   const { seals, others, pod } = input;
   if (input.fresh === false) {
@@ -221,6 +226,8 @@ function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rol
   }
   const members = nodeAhead(input, 'Member');
   if (members) return wait(`member ${members.name} is also outdated, and members restart before validators.`);
+  if ((input.outdatedSeconds ?? SPREAD_SECONDS) < SPREAD_SECONDS && !others.every(restartsAsValidator))
+    return wait('the change may not have reached the members yet, and members restart before validators.');
   const isRepair = (input.onlyGatewayCrashes || input.unreadable) && pod?.revision === 'outdated';
   if (!seals) {
     if (isRepair && input.onlyGatewayCrashes && input.isOnlyNode)

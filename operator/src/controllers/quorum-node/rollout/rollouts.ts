@@ -67,6 +67,8 @@ export class Rollouts {
   readonly #advancedAt = new Map<string, number>();
   /** Time at which each lock holder last had a replacement pod, or finished a copy. */
   readonly #awaitedSince = new Map<string, number>();
+  /** Time at which each node's pod was first found to be outdated. */
+  readonly #outdatedSince = new Map<string, number>();
 
   constructor(
     deps: ControllerDeps,
@@ -90,6 +92,7 @@ export class Rollouts {
     this.#closed.delete(id);
     this.#advancedAt.delete(id);
     this.#awaitedSince.delete(id);
+    this.#outdatedSince.delete(id);
     this.templates.forget(id);
   }
 
@@ -318,6 +321,15 @@ export class Rollouts {
     return { ...result, rolledBack: await this.templates.rollBack(id, observation, result.message) };
   }
 
+  /** A revision is unknown while a template is being written, which does not restart the count. */
+  #outdatedSeconds(id: string, revision: string | undefined): number | undefined {
+    if (revision !== 'outdated' && revision !== 'unknown') this.#outdatedSince.delete(id);
+    if (revision !== 'outdated') return undefined;
+    const now = this.#deps.now().getTime();
+    if (!this.#outdatedSince.has(id)) this.#outdatedSince.set(id, now);
+    return (now - this.#outdatedSince.get(id)!) / 1000;
+  }
+
   async #input(observation: NodeObservation, holder: LockHolder | undefined): Promise<RolloutInput> {
     const { node, pod, statefulSet, gateway, others, cordoned, consortium, kept } = observation;
     const id = keyString(keyOf(node));
@@ -345,6 +357,7 @@ export class Rollouts {
           // A pod that is restarting on its previous template must still wait for its turn.
           running: waits || gethRuns(pod),
         },
+      outdatedSeconds: this.#outdatedSeconds(id, revision),
       cordoned,
       copyFor,
       terminatingClaim: risksOf(observation).VolumeTerminating,
