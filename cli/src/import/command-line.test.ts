@@ -127,12 +127,9 @@ test('copies txpool flags unless their value is a variable', () => {
   expect(extraArgs(commandLine)).toEqual(['--txpool.nolocals', '--txpool.globalslots=9000']);
 });
 
-test.each([
-  ['', 16, []],
-  ['--maxpeers 5', 17, ['--maxpeers=51']],
-  ['--maxpeers 200', 3, ['--maxpeers=200']],
-])('lets a node with flags %j dial all of %i peers', (flags, peers, expected) => {
-  expect(extraArgs(parseCommandLine(`geth --mine ${flags}`), peers)).toEqual(expected);
+test("does not copy --maxpeers, which would lower the operator's limit", () => {
+  expect(extraArgs(parseCommandLine('geth --mine --maxpeers 200'))).toEqual([]);
+  expect(findings('--maxpeers 200')).toEqual([]);
 });
 
 test('findings contain no flag values', () => {

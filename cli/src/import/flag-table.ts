@@ -28,7 +28,6 @@ const RULES: readonly (readonly [pattern: string, kind: FlagRule['kind'], detail
   ['allowedfutureblocktime', 'field', 'spec.geth.allowedFutureBlockTimeSeconds'],
 
   ['txpool.journal|cache.trie.journal', 'dropped', 'the journal starts empty, in the data directory.'],
-  ['maxpeers', 'copied', 'spec.extraArgs, raised to the default of 50 or to three times the number of peers'],
   [
     'txpool.*|gpo.*|txlookuplimit|authorizationlist|privatetriecache.enable|maxpendpeers|snapshot|cache.preimages|cache.noprefetch',
     'copied',
@@ -120,6 +119,7 @@ const RULES: readonly (readonly [pattern: string, kind: FlagRule['kind'], detail
   ['datadir.minfreedisk', 'replaced', 'geth stops below 512 MB of free space'],
   ['nodekey|nodekeyhex', 'replaced', 'Secret NODE-nodekey'],
   ['port|nat|nodiscover|identity', 'replaced', "the node's Service and spec.exposure; discovery is off"],
+  ['maxpeers', 'replaced', 'moved nodes dial up to 1,024 peers'],
   ['mine|miner.threads', 'replaced', 'every node in the validator set seals'],
   ['miner.recommit', 'replaced', 'always 10m'],
   ['miner.etherbase', 'replaced', 'no effect, because QBFT and IBFT use the address of the node key'],

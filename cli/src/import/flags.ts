@@ -1,6 +1,6 @@
 /** Maps the old node's geth flags to Consortium fields, `extraArgs` or findings. */
 import { posix } from 'node:path';
-import { type CommandLine, integerFlag, isSet, unresolvedFlags } from './command-line.ts';
+import { type CommandLine, isSet, unresolvedFlags } from './command-line.ts';
 import { blocker, type Finding, unseen, warning } from './finding.ts';
 import { type FlagRule, ruleOf } from './flag-table.ts';
 
@@ -21,17 +21,10 @@ const UNREADABLE: FlagRule = {
   detail: 'the value is not known or cannot be copied. Add it to spec.extraArgs of each QuorumNode.',
 };
 
-const DEFAULT_MAX_PEERS = 50;
-/** geth dials at most a third of `--maxpeers`. */
-const DIAL_RATIO = 3;
-
-/** `peerCount`: the number of nodes that a moved node dials. */
-export function extraArgs(commandLine: CommandLine | undefined, peerCount = 0): string[] {
-  const copied = [...(commandLine?.flags ?? [])]
-    .filter(([name]) => name !== 'maxpeers' && effectiveRule(commandLine!, name).kind === 'copied')
+export function extraArgs(commandLine: CommandLine | undefined): string[] {
+  return [...(commandLine?.flags ?? [])]
+    .filter(([name]) => effectiveRule(commandLine!, name).kind === 'copied')
     .map(([name, value]) => (value === 'true' ? `--${name}` : `--${name}=${value}`));
-  const maxPeers = Math.max(Number(integerFlag(commandLine, 'maxpeers') ?? 0), DIAL_RATIO * peerCount);
-  return maxPeers > DEFAULT_MAX_PEERS ? [...copied, `--maxpeers=${maxPeers}`] : copied;
 }
 
 /** Applies the cases in which the value decides. */

@@ -112,11 +112,10 @@ describe("a member of somebody else's network", () => {
   });
 });
 
-test.each([64, 65, 140])('lists %i more peers within the limits of the API, and dials them all', async (count) => {
+test.each([64, 65, 140])('lists %i more peers within the limits of the API', async (count) => {
   const peers = OTHERS.slice(0, count).map(({ enode }) => enode);
-  const { enodes, node } = await plan({}, '--static-nodes', file('static-nodes.json', peers), '--cidr', '192.0.2.0/24');
+  const { enodes } = await plan({}, '--static-nodes', file('static-nodes.json', peers), '--cidr', '192.0.2.0/24');
   expect(enodes?.toSorted()).toEqual([...peers, member.enode].sort());
-  expect(node?.extraArgs).toEqual([`--maxpeers=${3 * (count + 4)}`]);
 });
 
 test('names contract extension as lost for a node with Tessera', async () => {

@@ -109,7 +109,7 @@ export function planImport(
     genesis,
     networkId,
     geth,
-    extraArgs: extraArgs(commandLine, moving.length + placement.staying.length - 1),
+    extraArgs: extraArgs(commandLine),
     permissionConfig: deployment?.config,
     bans,
   });

@@ -563,6 +563,8 @@ spec:
             - --port
             - "30303"
             - --nodiscover
+            - --maxpeers
+            - "3072"
             - --nat
             - none
             - --permissioned

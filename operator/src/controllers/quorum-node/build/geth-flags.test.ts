@@ -45,3 +45,9 @@ it('passes the limits of RPC and Tessera requests', () => {
   for (const flag of ['rpc.txfeecap 0', 'vm.calltimeout 0', 'rpc.allow-unprotected-txs', 'ptm.timeout 60'])
     expect(flags).toContain(`--${flag} `);
 });
+
+it('lets geth dial 1,024 peers, unless spec.extraArgs sets another limit', () => {
+  const flags = gethFlags({ chainId: 7, gasLimit: '60000000', verbosity: 3, extraArgs: ['--maxpeers=9'] });
+  // geth uses the last value of a repeated flag.
+  expect(flags.join(' ').match(/--maxpeers.\d+/g)).toEqual(['--maxpeers 3072', '--maxpeers=9']);
+});

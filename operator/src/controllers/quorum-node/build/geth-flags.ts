@@ -46,6 +46,12 @@ const WS_API = 'eth,net,web3';
 const MIN_FREE_DISK_MB = 512;
 
 /**
+ * geth dials at most a third of this number, static peers included, and has no flag for that ratio. The value is fixed,
+ * so that a new member changes no pod. Only connected peers use memory and file descriptors.
+ */
+const MAX_PEERS = 3 * 1024;
+
+/**
  * Builds geth's arguments. They were tested with GoQuorum 24.4.1, which exits on an unknown flag.
  *
  * - `miner.recommit` exceeds the longest round. At the default of 3 s every new proposal restarts the round timer,
@@ -69,6 +75,7 @@ export function gethFlags(options: GethFlagOptions): string[] {
     ...['--networkid', String(options.networkId ?? options.chainId)],
     ...['--port', String(ports.peer)],
     '--nodiscover',
+    ...['--maxpeers', String(MAX_PEERS)],
     ...['--nat', options.externalAddress ? `extip:${options.externalAddress}` : 'none'],
     '--permissioned',
     ...['--syncmode', 'full'],
