@@ -10514,6 +10514,7 @@ spec:
             httpGet:
               path: /healthz
               port: health
+            initialDelaySeconds: 550
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

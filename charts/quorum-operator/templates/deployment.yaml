@@ -145,6 +145,8 @@ spec:
             httpGet:
               path: /healthz
               port: health
+            {{- /* Also ten minutes with the six failures, because a kubelet can skip the startup probe after a restart. */}}
+            initialDelaySeconds: 550
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

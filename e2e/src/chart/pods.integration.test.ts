@@ -102,10 +102,12 @@ describe.skipIf(findHelm() === undefined)('pod settings of the chart, with helm'
     expect(JSON.stringify(Deployment)).not.toMatch(/POD_DEFAULTS|OPENSHIFT|CLUSTER_DOMAIN|OMIT_ZERO_BUDGETS/);
   });
 
-  test('gives the operator ten minutes to start before the liveness probe applies', async () => {
+  test('gives the operator ten minutes to start, also if the startup probe is skipped', async () => {
     const { startupProbe, livenessProbe } = (await templates({})).Deployment.spec.containers[0];
     expect(startupProbe.httpGet).toEqual(livenessProbe.httpGet);
     expect(startupProbe.periodSeconds * startupProbe.failureThreshold).toBe(600);
+    const { initialDelaySeconds, periodSeconds, failureThreshold } = livenessProbe;
+    expect(initialDelaySeconds + periodSeconds * (failureThreshold - 1)).toBe(600);
   });
 
   test('reserved keys are refused by the same patterns as in spec.pod', async () => {

@@ -64,6 +64,15 @@ it("the Job opens an embedded database in its Tessera's image, with only the scr
   expect(job(untried as unknown as BackupObservation).initContainers).toHaveLength(1);
 });
 
+it("the restore test's heap is 60% of its container's memory limit", () => {
+  const tessera = { ...box, spec: { ...box.spec, resources: { limits: { memory: '1000Mi' } } } };
+  const { initContainers } = job({ ...observation, tesseras: [tessera] } as unknown as BackupObservation);
+  expect(initContainers!.at(-1)).toMatchObject({
+    resources: { limits: { memory: '1000Mi' } },
+    args: ['-c', expect.stringContaining(' -Xms16m -Xmx600m ')],
+  });
+});
+
 interface Engine {
   readonly name: string;
   readonly available: boolean;

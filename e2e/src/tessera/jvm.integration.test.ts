@@ -25,12 +25,14 @@ function generatedScript(): string {
   return script.replace('exec /tessera/bin/tessera', 'exec java');
 }
 
-/** All golden manifests must agree. Omits the logging setting, which names a file in Tessera's image. */
+const optionsIn = (name: string): string[] => golden(name).match(/(?<=value: )-XX:.*/g) ?? [];
+
+/** All golden manifests must agree, except in the sizes and the logging setting. */
 function generatedOptions(): string[] {
-  const found = readdirSync(GOLDEN).flatMap((name) => golden(name).match(/(?<=value: )-XX:.*/g) ?? []);
-  const options = found.map((value) => value.replace(/ -Dlogback\.\S+/, ''));
-  expect(new Set(options).size).toBe(1);
-  return options[0]!.split(' ');
+  const varying = / -(Dlogback\.|Xm[sx]|XX:ActiveProcessorCount|XX:\+UseSerialGC)\S*/g;
+  const found = readdirSync(GOLDEN).flatMap(optionsIn);
+  expect(new Set(found.map((value) => value.replace(varying, ''))).size).toBe(1);
+  return optionsIn('embedded.yaml')[0]!.split(' ');
 }
 
 const PROGRAM = `
@@ -103,6 +105,22 @@ describe.skipIf(!hasJava)('the options of the JVM', () => {
       coreFilterZero: true,
     });
     expect(perfData(child.pid!)).toBe(false);
+  });
+
+  test.each([
+    ['embedded.yaml', { initialMib: 12, maxMib: 460, cpus: 32, isSerial: true }],
+    ['production-sealed-rotated-two-replicas.diff', { initialMib: 32, maxMib: 1228, cpus: 1, isSerial: false }],
+  ])('the JVM fits the container of %s when it sees only a large host', (name, expected) => {
+    const host = ['-XX:MaxRAM=64g', '-XX:ActiveProcessorCount=32', '-XX:+AlwaysActAsServerClassMachine'];
+    const flags = [...host, ...optionsIn(name).at(-1)!.split(' '), '-XX:+PrintFlagsFinal'];
+    const { stdout } = spawnSync('java', [...flags, '-version'], { encoding: 'utf8' });
+    const flag = (key: string) => new RegExp(` ${key} += (\\S+)`).exec(stdout)?.[1];
+    expect({
+      initialMib: Number(flag('InitialHeapSize')) / 2 ** 20,
+      maxMib: Number(flag('MaxHeapSize')) / 2 ** 20,
+      cpus: Number(flag('ActiveProcessorCount')),
+      isSerial: flag('UseSerialGC') === 'true',
+    }).toEqual(expected);
   });
 
   test('the JVM exits on out-of-memory without a heap dump', async () => {

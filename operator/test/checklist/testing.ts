@@ -13,7 +13,7 @@ import type {
   TesseraPodObservation,
 } from '../../src/controllers/checklist/observations.ts';
 import type { Reading } from '../../src/domain/backup/destination-checks.ts';
-import { JVM_OPTIONS } from '../../src/domain/tessera/jvm-options.ts';
+import { jvmOptions } from '../../src/domain/tessera/jvm-options.ts';
 import { attributes } from '../hsm-signer/fixtures.ts';
 import { demoConsortium, hsmSigner, identities, organizations, quorumNode } from '../quorum-node/testing.ts';
 import { tesseraNode } from '../tessera-node/testing.ts';
@@ -285,7 +285,7 @@ function tesseraPod(): TesseraPodObservation {
     volumes: volumes('alpha-tessera', 'machine-5'),
     evidence: at({
       ...nodeEvidence(),
-      processes: [process('tessera', 10002, ['java', ...JVM_OPTIONS, '-jar', 'tessera.jar'])],
+      processes: [process('tessera', 10002, ['java', ...jvmOptions({}), '-jar', 'tessera.jar'])],
       listening: [
         { address: '0.0.0.0', port: 9000, uid: 10002 },
         { address: '0.0.0.0', port: 9101, uid: 10002 },

@@ -292,20 +292,6 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 900
-          readinessProbe:
-            exec:
-              command:
-                - pg_isready
-                - --quiet
-                - --host
-                - /run/postgresql
-                - --port
-                - "5432"
-                - -U
-                - signer
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 2
           livenessProbe:
             exec:
               command:
@@ -320,6 +306,21 @@ spec:
             periodSeconds: 30
             timeoutSeconds: 5
             failureThreshold: 6
+            initialDelaySeconds: 1650
+          readinessProbe:
+            exec:
+              command:
+                - pg_isready
+                - --quiet
+                - --host
+                - /run/postgresql
+                - --port
+                - "5432"
+                - -U
+                - signer
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 2
           volumeMounts:
             - name: config
               mountPath: /etc/quorum/postgres

@@ -491,7 +491,7 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: JAVA_OPTS
-              value: -XX:-CreateCoredumpOnCrash -XX:+UnlockDiagnosticVMOptions -XX:-DumpPrivateMappingsInCore -XX:-DumpSharedMappingsInCore -XX:-HeapDumpOnOutOfMemoryError -XX:+ExitOnOutOfMemoryError -XX:+DisableAttachMechanism -XX:-UsePerfData -XX:MaxRAMPercentage=60 -XX:ErrorFile=/dev/null
+              value: -XX:-CreateCoredumpOnCrash -XX:+UnlockDiagnosticVMOptions -XX:-DumpPrivateMappingsInCore -XX:-DumpSharedMappingsInCore -XX:-HeapDumpOnOutOfMemoryError -XX:+ExitOnOutOfMemoryError -XX:+DisableAttachMechanism -XX:-UsePerfData -XX:ErrorFile=/dev/null -Xms12m -Xmx460m -XX:+UseSerialGC
             - name: TESSERA_SERVER_TRUSTSTORE_PWD
               value: certificates
             - name: TESSERA_CLIENT_TRUSTSTORE_PWD
@@ -529,13 +529,6 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 3
             failureThreshold: 180
-          readinessProbe:
-            httpGet:
-              path: /readyz
-              port: 8080
-            periodSeconds: 5
-            timeoutSeconds: 3
-            failureThreshold: 3
           livenessProbe:
             httpGet:
               path: /livez/tessera
@@ -543,6 +536,14 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 3
             failureThreshold: 6
+            initialDelaySeconds: 130
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: 8080
+            periodSeconds: 5
+            timeoutSeconds: 3
+            failureThreshold: 3
           lifecycle:
             preStop:
               sleep:

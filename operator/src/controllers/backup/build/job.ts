@@ -12,7 +12,7 @@ import type {
 import { parseQuantity } from '@quorum-operator/common/kube/quantity.ts';
 import { backupPaths } from '../../../domain/backup/destination.ts';
 import { type BackupParent, backupLabels, backupSelector } from '../../../domain/backup/parent.ts';
-import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
+import { jvmOptions, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
 import { stableJson } from '../../../domain/workload/children/hash.ts';
 import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { policySpec } from '../../../domain/workload/networking/network-policy.ts';
@@ -147,7 +147,8 @@ function databaseContainer(
   index: number,
 ): Container {
   const folder = `${backupPaths.scratch}/${tessera}`;
-  const options = [...JVM_OPTIONS, `-Djava.io.tmpdir=${folder}`, `-cp '${TESSERA_JARS}'`].join(' ');
+  const requirements = containerResources('tessera', parent.environment, resources);
+  const options = [...jvmOptions(requirements), `-Djava.io.tmpdir=${folder}`, `-cp '${TESSERA_JARS}'`].join(' ');
   const java = `"\${JAVA_HOME:+$JAVA_HOME/bin/}java" ${options} @${folder}/${restoreTestFiles.arguments}`;
   return {
     name: `database-${index}`,
@@ -156,7 +157,7 @@ function databaseContainer(
     command: watchedCommand('/bin/sh', [NO_OTHER_OPTIONS]),
     args: ['-c', `${java} > ${folder}/${restoreTestFiles.log} 2>&1; echo $? > ${folder}/${restoreTestFiles.exit}`],
     securityContext: containerSecurityContext(uids.sidecar),
-    resources: containerResources('tessera', parent.environment, resources),
+    resources: requirements,
     volumeMounts: [{ name: 'scratch', mountPath: backupPaths.scratch }],
   };
 }

@@ -7,6 +7,7 @@ import { manifest } from '../../../domain/workload/children/manifest.ts';
 import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts';
 import { podAffinity } from '../../../domain/workload/pod-template/affinity.ts';
 import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
+import { slowStartProbes } from '../../../domain/workload/pod-template/probes.ts';
 import { containerSecurityContext, podDefaults, SECRET_MODE } from '../../../domain/workload/pod-template/security.ts';
 import { dataClaim } from '../../../domain/workload/sizing/data-claim.ts';
 import { type SignerParent, signerChild, signerLabels, signerSelector } from '../parent.ts';
@@ -90,14 +91,11 @@ function container(plan: PostgresPlan): Container {
     },
     // An exec probe costs about 0.1 CPU seconds, so probe often only during startup. The 30-minute limit allows for
     // crash recovery.
-    startupProbe: { exec: { command: ready }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 },
+    ...slowStartProbes(
+      { exec: { command: ready }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900 },
+      { exec: { command: ready }, periodSeconds: 30, timeoutSeconds: 5, failureThreshold: 6 },
+    ),
     readinessProbe: { exec: { command: ready }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 2 },
-    livenessProbe: {
-      exec: { command: ready },
-      periodSeconds: 30,
-      timeoutSeconds: 5,
-      failureThreshold: 6,
-    },
     volumeMounts: [
       { name: 'config', mountPath: postgresPaths.config, readOnly: true },
       { name: 'tls', mountPath: postgresPaths.tls, readOnly: true },

@@ -1,10 +1,11 @@
 import { ports, TESSERA_SIDECAR, uids } from '@quorum-operator/common/base/names.ts';
-import type { Container, EnvVar, Probe, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
-import { JVM_OPTIONS, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
+import type { Container, EnvVar, VolumeMount } from '@quorum-operator/common/kube/manifests.ts';
+import { jvmOptions, NO_OTHER_OPTIONS } from '../../../domain/tessera/jvm-options.ts';
 import type { TesseraParent } from '../../../domain/tessera/parent.ts';
 import { VAULT_FOLDER, vaultKinds } from '../../../domain/tessera/vaults.ts';
 import { REPORT_ERRORS } from '../../../domain/workload/pod-status/log-error.ts';
 import { hardenedCommand } from '../../../domain/workload/pod-template/hardened-command.ts';
+import { slowStartProbes } from '../../../domain/workload/pod-template/probes.ts';
 import { containerSecurityContext } from '../../../domain/workload/pod-template/security.ts';
 import { initSidecarContainer, sidecarContainer } from '../../../domain/workload/pod-template/sidecar.ts';
 import { containerResources } from '../../../domain/workload/sizing/resources.ts';
@@ -49,6 +50,7 @@ function secretVariables(plan: TesseraPodPlan): string[] {
 export function tesseraContainer(parent: TesseraParent, plan: TesseraPodPlan): Container {
   const folder = plan.password ? tesseraPaths.keyFiles : tesseraPaths.config;
   const variables = vaultKinds(plan.vaults).flatMap(({ variables: all }) => Object.entries(all));
+  const resources = containerResources('tessera', parent.environment, plan.resources);
   return {
     name: 'tessera',
     image: plan.images.tessera,
@@ -57,7 +59,7 @@ export function tesseraContainer(parent: TesseraParent, plan: TesseraPodPlan): C
     args: ['-configfile', `${folder}/config.json`],
     ...REPORT_ERRORS,
     env: [
-      { name: 'JAVA_OPTS', value: [...JVM_OPTIONS, ...logOptions(plan.vaults)].join(' ') },
+      { name: 'JAVA_OPTS', value: [...jvmOptions(resources), ...logOptions(plan.vaults)].join(' ') },
       { name: 'TESSERA_SERVER_TRUSTSTORE_PWD', value: MEMBERS_PASSWORD },
       { name: 'TESSERA_CLIENT_TRUSTSTORE_PWD', value: MEMBERS_PASSWORD },
       // Tessera expects the path of a file here, not the secret itself (see its class EnvironmentVariables).
@@ -65,7 +67,7 @@ export function tesseraContainer(parent: TesseraParent, plan: TesseraPodPlan): C
       ...variables.map(([name, value]): EnvVar => ({ name, value })),
     ],
     securityContext: containerSecurityContext(uids.tessera),
-    resources: containerResources('tessera', parent.environment, plan.resources),
+    resources,
     ports: [
       { name: 'p2p', containerPort: ports.tesseraPeer, protocol: 'TCP' },
       { name: 'q2t', containerPort: ports.tesseraQ2T, protocol: 'TCP' },
@@ -96,16 +98,15 @@ export const START_SECONDS = 180;
  * and the database.
  */
 function probes(): Pick<Container, 'startupProbe' | 'readinessProbe' | 'livenessProbe'> {
-  const probe = (path: string, periodSeconds: number, failureThreshold: number): Probe => ({
+  const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
     httpGet: { path, port: ports.probes },
     periodSeconds,
     timeoutSeconds: 3,
     failureThreshold,
   });
   return {
-    startupProbe: probe('/livez/tessera', 1, START_SECONDS),
+    ...slowStartProbes(probe('/livez/tessera', 1, START_SECONDS), probe('/livez/tessera', 10, 6)),
     readinessProbe: probe('/readyz', 5, 3),
-    livenessProbe: probe('/livez/tessera', 10, 6),
   };
 }
 
