@@ -199,7 +199,7 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     const { id, nonce } = await read(queue[0].id);
     await treasury.store.query("UPDATE transactions SET created_at = now() - interval '4 minutes' WHERE id = $1", [id]);
     await expect.poll(() => treasury.status(0)).toMatchObject({ stuck: [{ address: treasury.account, nonce }] });
-    expect((await replace('alice', id)).reason).toBe('not_replaceable');
+    expect((await replace('alice', id, { gasPrice: String(GWEI) })).reason).toBe('not_replaceable');
     await treasury.declarePrice(2n * GWEI);
     expect((await replace('bob', id)).reason).toBe('not_found');
     for (const user of ['alice', 'adele'] as const) {

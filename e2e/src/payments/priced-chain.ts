@@ -10,6 +10,15 @@ export class PricedChain {
   /** Set before `start`. */
   gcMode: 'Archive' | 'Full' = 'Archive';
 
+  /** @param extraArgs further flags of both nodes */
+  constructor(extraArgs: readonly string[] = []) {
+    this.#flags.push(...extraArgs);
+  }
+
+  get network(): LocalNetwork {
+    return this.#network;
+  }
+
   /** Returns the member's URL. */
   async start(binary: string, funded: string): Promise<string> {
     const alloc = { [funded]: { balance: String(10n ** 24n) } };

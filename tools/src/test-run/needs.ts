@@ -30,8 +30,10 @@ const LONG_FILES = [
   'e2e/src/cert-manager/cert-manager.api.test.ts',
   'tools/src/monitoring/otelcol.integration.test.ts',
   // These run under load or faults for a minute or more.
+  'e2e/src/goquorum/mesh.integration.test.ts',
   'e2e/src/payments/approved-files.integration.test.ts',
   'e2e/src/payments/concurrency.integration.test.ts',
+  'e2e/src/payments/full-pool.integration.test.ts',
   'e2e/src/payments/large-inputs.integration.test.ts',
   'e2e/src/signer/big-run.integration.test.ts',
   'operator/src/broken-tenant.api.test.ts',

@@ -18,6 +18,7 @@ import { approved, type PolicyAuthorizer } from '../policies/authorizer.ts';
 import type { Authorization } from '../signing/authorization.ts';
 import type { Signatures } from '../signing/signatures.ts';
 import { insertSignedHashes, openTransactions } from '../transactions/rows.ts';
+import type { Sender } from '../transactions/sender.ts';
 import { type CancelContext, cancelHeld } from './cancel-held.ts';
 import { type ReplaceableRow, reserveAtLeast, rowById, storeCancellation, storeRepriced } from './rows.ts';
 
@@ -32,6 +33,7 @@ export interface ReplacementContext extends CancelContext {
   readonly accounts: Accounts;
   readonly policies: PolicyAuthorizer | undefined;
   readonly freezes: Freezes;
+  readonly sender: Sender;
   readonly authorization: Authorization;
   readonly signatures: Signatures;
   readonly assertUsable: () => void;
@@ -50,7 +52,7 @@ export interface Replaced {
   readonly hash: string;
   readonly gasPrice: bigint;
   readonly cancel: boolean;
-  /** Nonce of the account's next transaction that offers less than was asked for. */
+  /** Nonce of the account's next transaction that offers less than was asked for, or that validators leave out. */
   readonly next?: number | undefined;
   /** Set if nothing was sent, because the transaction was held. */
   readonly held?: true | undefined;
@@ -99,7 +101,10 @@ async function signReplacement(
   const facts = await context.facts.get();
   const pending = Transaction.from(row.cancellation ?? row.raw);
   const isNewCall = cancel && row.cancellation === null;
-  const gasPrice = replacementPrice(priceOf(pending), facts, request.gasPrice, isNewCall);
+  const { windows } = context.sender;
+  const needsNewPrice = isNewCall || priceOf(pending) < facts.gasPrice;
+  const isDue = needsNewPrice || windows.isLeftOut(address, nonce, priceOf(pending));
+  const gasPrice = replacementPrice(priceOf(pending), facts, request.gasPrice, isDue);
   const { chainId } = context.chainConfig;
   const body: TransactionBody = cancel
     ? { type: 0, chainId, gas: BigInt(PLAIN_GAS), to: address, value: 0n, data: '0x', gasPrice }
@@ -108,7 +113,7 @@ async function signReplacement(
 
   const signed = await context.authorization.auditingRefusals(caller, account, intent, async () => {
     // 2. Policy and funds. No policy stops an administrator from freeing the nonce as the signer's own filler would.
-    const isFiller = cancel && request.isAdministrator && request.gasPrice === undefined;
+    const isFiller = cancel && request.isAdministrator && request.gasPrice === undefined && needsNewPrice;
     const granted = await lockedChange(context, account, async (locked) => {
       await context.freezes.check(account, locked.queries);
       await locked.funds.check(chain, { native: intent.replaces!.addedCost });
@@ -133,21 +138,21 @@ async function signReplacement(
   await insertSignedHashes(store, row, [row.hash, signed.hash], row.purpose === 'request' ? id : undefined);
   await (cancel ? sendCancellation(context, row, signed, caller) : sendRepriced(context, row, signed));
   const { open } = await openTransactions(store, address, SEARCHED);
-  const asked = request.gasPrice ?? facts.gasPrice;
-  const next = open.find((each) => each.nonce > nonce && priceOf(Transaction.from(each.raw)) < asked)?.nonce;
+  const offersTooLittle = (later: number, offered: bigint): boolean =>
+    request.gasPrice === undefined
+      ? offered < facts.gasPrice || windows.isLeftOut(address, later, offered)
+      : offered < request.gasPrice;
+  const next = open.find(
+    (each) => each.nonce > nonce && offersTooLittle(each.nonce, priceOf(Transaction.from(each.raw))),
+  )?.nonce;
   return { hash: signed.hash, gasPrice, cancel, next, held: row.isHeld || undefined };
 }
 
 /**
- * geth's pool takes a replacement that offers a tenth more. Without `requested`, only a price below the network's is
- * raised, so that a repeated request does not raise it again.
+ * geth's pool takes a replacement that offers a tenth more.
+ * @param isDue whether to raise the price without `requested`. False for a repeated request, which must not raise it again.
  */
-function replacementPrice(
-  offered: bigint,
-  facts: ChainFacts,
-  requested: bigint | undefined,
-  isNewCall: boolean,
-): bigint {
+function replacementPrice(offered: bigint, facts: ChainFacts, requested: bigint | undefined, isDue: boolean): bigint {
   if (facts.gasPrice === 0n && requested === undefined)
     throw notReplaceable(
       "a replacement must offer more, and the network's gas price is 0",
@@ -155,7 +160,7 @@ function replacementPrice(
     );
   const least = offered + (offered / 10n || 1n);
   if (requested !== undefined && requested < facts.minGasPrice) throw underpriced(facts);
-  if (requested === undefined ? offered >= facts.gasPrice && !isNewCall : requested < least) {
+  if (requested === undefined ? !isDue : requested < least) {
     throw notReplaceable(
       `it already offers ${offered} wei per gas, and the network's price is ${facts.gasPrice}`,
       `Wait for its block, or set gasPrice (kubectl quorum: --gas-price) to at least ${least}.`,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nextWindow, type SendWindow } from './send-window.ts';
+import { isLeftOut, nextWindow, type SendWindow } from './send-window.ts';
 import { isStranded } from './stranded.ts';
 
 const GAS_LIMIT = 1_000_000;
@@ -11,6 +11,7 @@ interface Block {
   gasUsed?: number;
   /** The gas limit of the stored transaction with nonce 1. */
   gas?: number;
+  gasPrice?: bigint;
   /** Pending transactions of other senders. */
   others?: number;
   ageMs?: number;
@@ -18,10 +19,11 @@ interface Block {
 
 /** Observes one block every two seconds. */
 function observe(blocks: Block[], before?: SendWindow): SendWindow {
-  return blocks.reduce((window, { latest, pending = latest, isFull, gasUsed = 0, gas, others = 0, ageMs = 0 }) => {
+  return blocks.reduce((window, block) => {
+    const { latest, pending = latest, isFull, gasUsed = 0, gas, gasPrice = 0n, others = 0, ageMs = 0 } = block;
     const number = (window?.observations.at(-1)?.head.number ?? 0) + 1;
     const head = { number, time: number * 2_000, gasLimit: GAS_LIMIT, gasUsed: isFull ? GAS_LIMIT : gasUsed };
-    const stored = gas === undefined ? undefined : { nonce: 1, gas, gasPrice: 0n };
+    const stored = gas === undefined ? undefined : { nonce: 1, gas, gasPrice };
     return nextWindow(window, {
       latest,
       pending,
@@ -67,4 +69,19 @@ test('stays small until all transactions that were sent before a stall are mined
   const stalled = observe(Array(5).fill({ latest: 100, pending: 1_000 }));
   const sizeAt = (latest: number) => sizeOf(observe([{ latest, pending: 1_000 }], stalled));
   expect([100, 999, 1_000].map(sizeAt)).toEqual([64, 64, 3_500]);
+});
+
+const QUEUE: Block = { latest: 1, pending: 4, gas: 21_000, gasPrice: 10n };
+const STRANDED: Block[] = Array(5).fill(QUEUE);
+
+test.each<[string, Block[], number, bigint, boolean]>([
+  ['it has missed only three blocks', STRANDED.slice(1), 1, 10n, false],
+  ['it is stranded', STRANDED, 1, 10n, true],
+  ['it waits behind a stranded one', STRANDED, 3, 10n, true],
+  ['the stranded one before it is mined', [...STRANDED, { latest: 2, pending: 4 }], 3, 10n, true],
+  ['it was just repriced', [...STRANDED, { ...QUEUE, gasPrice: 11n }], 1, 11n, false],
+  ['its replacement is stranded too', [...STRANDED, ...Array(5).fill({ ...QUEUE, gasPrice: 11n })], 1, 11n, true],
+  ['it was sent after the stall', [...STRANDED, { latest: 2, pending: 5 }], 4, 10n, false],
+])('reports whether a transaction is left out when %s', (_, blocks, nonce, gasPrice, expected) => {
+  expect(isLeftOut(observe(blocks), nonce, gasPrice)).toBe(expected);
 });

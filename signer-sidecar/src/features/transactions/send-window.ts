@@ -33,6 +33,8 @@ export interface SendWindow extends AccountNonces {
   readonly wait: Wait | undefined;
   /** The window stays small up to this nonce, because later transactions would be dropped behind the stranded ones. */
   readonly recoversAt: number;
+  /** The gas price of the last stranded transaction, in wei. It applies to the nonces below `recoversAt`. */
+  readonly strandedPrice: bigint | undefined;
   /** The recent observations, oldest first. */
   readonly observations: readonly Observation[];
 }
@@ -46,6 +48,7 @@ export function nextWindow(before: SendWindow | undefined, observed: Observation
   const { latest, pending, at, head, poolSize } = observed;
   const wait = pending > latest ? nextWait(before?.wait, nextTransaction(observed), head) : undefined;
   const recoversAt = isStranded(wait) ? pending : Math.min(before?.recoversAt ?? 0, pending);
+  const strandedPrice = isStranded(wait) ? wait?.transaction.gasPrice : before?.strandedPrice;
 
   const observations = [...(before?.observations ?? []).filter((each) => at - each.at <= RECENT_MS), observed];
   const isQuiet = 2 * head.gasUsed <= head.gasLimit && at - head.time <= RECENT_MS;
@@ -53,7 +56,15 @@ export function nextWindow(before: SendWindow | undefined, observed: Observation
   const roomInPool = POOL_ROOM - Math.max(poolSize - (pending - latest), 0);
   const size = latest < recoversAt ? 0 : Math.min(wanted, roomInPool);
   const limit = latest + Math.max(size, KEPT_BEHIND_GAP);
-  return { latest, pending, limit, wait, recoversAt, observations };
+  return { latest, pending, limit, wait, recoversAt, strandedPrice, observations };
+}
+
+/**
+ * Whether the transaction is stranded, or waited behind a stranded one and offers no more. A full pool refuses all of
+ * these as underpriced, and its node never fetches their hashes again (GoQuorum's eth/fetcher/tx_fetcher.go).
+ */
+export function isLeftOut(window: SendWindow | undefined, nonce: number, gasPrice: bigint): boolean {
+  return window?.strandedPrice !== undefined && nonce < window.recoversAt && gasPrice <= window.strandedPrice;
 }
 
 interface Account {
@@ -94,6 +105,11 @@ export class SendWindows {
   strandedNonce(address: string): number | undefined {
     const window = this.#accounts.get(address)?.window;
     return isStranded(window?.wait) ? window?.latest : undefined;
+  }
+
+  /** Whether validators leave the transaction out at this price, as last observed. */
+  isLeftOut(address: string, nonce: number, gasPrice: bigint): boolean {
+    return isLeftOut(this.#accounts.get(address)?.window, nonce, gasPrice);
   }
 
   #account(address: string): Account {
