@@ -23,8 +23,8 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - uses: docker/setup-qemu-action@v3.6.0
-      - uses: docker/login-action@v3.4.0
+      - uses: docker/setup-qemu-action@v4.4.0
+      - uses: docker/login-action@v4.6.0
         with:
           registry: ghcr.io
           username: ${{ github.actor }}

@@ -7,7 +7,7 @@ runs:
       with:
         node-version: 24
         package-manager-cache: false
-    - uses: actions/setup-go@v6.0.0
+    - uses: actions/setup-go@v6.5.0
       with:
         go-version: stable
         cache: false
@@ -15,6 +15,6 @@ runs:
       with:
         distribution: temurin
         java-version: 21
-    - uses: mamba-org/setup-micromamba@v2.0.4
+    - uses: mamba-org/setup-micromamba@v3.2.1
       with:
         init-shell: none
