@@ -59,6 +59,10 @@ rules:
   - apiGroups: [quorum-operator.io]
     resources: [consortiums, checklistreports]
     verbs: [get, list, watch]
+  # Lets plan check that a volume can grow, if the role is bound cluster-wide.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
   # Reads who has permissions in the namespace.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, rolebindings]
@@ -96,10 +100,14 @@ metadata:
   labels:
     {{- include "quorum-operator.labels" . | nindent 4 }}
 rules:
-  # Runs status, validators, rollout status and checklist.
+  # Runs status, plan, validators, rollout status and checklist.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums, checklistreports]
     verbs: [get, list, watch]
+  # Lets plan check that a volume can grow.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
 ---
 # For commands that call a gateway. Bind it only in a namespace reserved for relays: a Job can read its namespace's Secrets.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -24,7 +24,7 @@ const decide = (change: Partial<ForkInput>) =>
 
 describe('a new transition', () => {
   it('accepts a transition when every node can restart before its block', () => {
-    expect(decide({ declared: [fork(1131)] })).toEqual({ accepted: [fork(1131)], margin: 130 });
+    expect(decide({ declared: [fork(1131)] })).toEqual({ accepted: [fork(1131)], margin: 130, earliest: 1131 });
   });
 
   it.each([1, 999, 1000, 1001, 1130])(
@@ -72,21 +72,21 @@ describe('an accepted transition', () => {
 
   it('can be removed if it is the last, and stays on record as Withdrawn', () => {
     const recorded = [{ ...fork(2000), passed: false }];
-    expect(decide({ recorded })).toEqual({ accepted: [], margin: 130 });
+    expect(decide({ recorded })).toEqual({ accepted: [], margin: 130, earliest: 1131 });
     expect(forkRecords(recorded, [])).toEqual([{ ...fork(2000), passed: false, state: 'Withdrawn' }]);
   });
 
   it('is left out once it is missed, and can then be removed or moved', () => {
     const recorded = [{ ...fork(900), passed: false, state: 'Missed' as const }];
     for (const declared of [[fork(900)], []])
-      expect(decide({ declared, recorded })).toEqual({ accepted: [], margin: 130 });
-    expect(decide({ declared: [fork(2000)], recorded })).toEqual({ accepted: [fork(2000)], margin: 130 });
+      expect(decide({ declared, recorded })).toEqual({ accepted: [], margin: 130, earliest: 1131 });
+    expect(decide({ declared: [fork(2000)], recorded })).toEqual({ accepted: [fork(2000)], margin: 130, earliest: 1131 });
   });
 
   it('can be removed or added at a block that no hosted node accepts', () => {
     const stuck = { rejected: 900 };
-    expect(decide({ ...stuck, recorded: [fork(900)] })).toEqual({ accepted: [], margin: 130 });
-    expect(decide({ ...stuck, declared: [fork(900)] })).toEqual({ accepted: [fork(900)], margin: 130 });
+    expect(decide({ ...stuck, recorded: [fork(900)] })).toEqual({ accepted: [], margin: 130, earliest: 1131 });
+    expect(decide({ ...stuck, declared: [fork(900)] })).toEqual({ accepted: [fork(900)], margin: 130, earliest: 1131 });
   });
 
   it('stays once it has taken effect, however low the reported height is', () => {
@@ -97,7 +97,7 @@ describe('an accepted transition', () => {
   it('recovers an unchanged transition from stored configurations when the status is lost', () => {
     const stored = new Set([forkKey(fork(500))]);
     const lost = { stored, old: true };
-    expect(decide({ ...lost, declared: [fork(500)] })).toEqual({ accepted: [fork(500)], margin: 130 });
+    expect(decide({ ...lost, declared: [fork(500)] })).toEqual({ accepted: [fork(500)], margin: 130, earliest: 1131 });
     expect(decide({ ...lost, declared: [fork(500, 7)] })).toMatchObject({ accepted: [], refusal: expect.any(String) });
   });
 });
