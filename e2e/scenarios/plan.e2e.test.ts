@@ -39,7 +39,8 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum() || !isLocal())(
       (await getItems<Pod>(cluster, ['pods', '-A', '-l', 'quorum-operator.io/consortium=demo'])).filter(
         ({ metadata }) => metadata.ownerReferences?.[0]?.kind === 'StatefulSet',
       );
-    const validators = () => callNode<string[]>(cluster, EXAMPLE_NETWORK, 'alpha-validator', 'istanbul_getValidators', ['latest']);
+    const validators = () =>
+      callNode<string[]>(cluster, EXAMPLE_NETWORK, 'alpha-validator', 'istanbul_getValidators', ['latest']);
     const details = ({ effects }: Plan, reason: string): Manifest[] =>
       effects.filter((effect) => effect.reason === reason).map((effect) => effect.details);
 
@@ -56,7 +57,9 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum() || !isLocal())(
       const before = await pods();
       const replaced = async (): Promise<string[]> =>
         (await pods())
-          .filter(({ metadata }) => before.some((old) => old.metadata.name === metadata.name && old.metadata.uid !== metadata.uid))
+          .filter(({ metadata }) =>
+            before.some((old) => old.metadata.name === metadata.name && old.metadata.uid !== metadata.uid),
+          )
           .sort((one, other) => one.metadata.creationTimestamp!.localeCompare(other.metadata.creationTimestamp!))
           .map(({ metadata }) => `StatefulSet ${metadata.namespace}/${metadata.ownerReferences![0]!.name}`);
       const expected = details(planned, 'Restart').map(({ workload }) => workload);
@@ -95,10 +98,22 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum() || !isLocal())(
       const head = () => blockNumber(cluster, EXAMPLE_NETWORK, 'alpha-validator');
       const from = await head();
       await applyAsPlanned(planned);
-      const blocks = Array.from({ length: (await head()) - from + 1 }, (_, index) => `0x${(from + index).toString(16)}`);
+      const blocks = Array.from(
+        { length: (await head()) - from + 1 },
+        (_, index) => `0x${(from + index).toString(16)}`,
+      );
       const times = [];
       for (const block of blocks)
-        times.push(Number((await callNode<Manifest>(cluster, EXAMPLE_NETWORK, 'alpha-validator', 'eth_getBlockByNumber', [block, false])).timestamp));
+        times.push(
+          Number(
+            (
+              await callNode<Manifest>(cluster, EXAMPLE_NETWORK, 'alpha-validator', 'eth_getBlockByNumber', [
+                block,
+                false,
+              ])
+            ).timestamp,
+          ),
+        );
       expect(Math.max(...times.slice(1).map((time, index) => time - times[index]!))).toBeLessThanOrEqual(LONGEST_GAP);
     });
 
@@ -126,7 +141,14 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum() || !isLocal())(
       expect([planned.code, quorumEffect?.reason, permission?.reason]).toEqual([4, 'NoQuorum', 'new_permission']);
       expect(permission!.message).toMatch(new RegExp(`intern.*${payment.token}.*${payment.payee}.*5,000,000`, 'i'));
       await applyAsPlanned(planned);
-      await cluster.kubectl(['wait', 'hsmsigner/alpha-signer', '-n', 'demo-alpha', '--for=condition=PoliciesLoaded', '--timeout=100s']);
+      await cluster.kubectl([
+        'wait',
+        'hsmsigner/alpha-signer',
+        '-n',
+        'demo-alpha',
+        '--for=condition=PoliciesLoaded',
+        '--timeout=100s',
+      ]);
       expect(await paying(5_000_001)).toMatchObject({ state: 'refused' });
       expect(await paying(5_000_000)).toMatchObject({ state: 'mined' });
       expect(await balanceOf(cluster, EXAMPLE_NETWORK, 'alpha-member', payment)).toBe(5_000_000);

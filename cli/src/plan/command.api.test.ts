@@ -39,7 +39,9 @@ async function createUser(user: keyof typeof USERS): Promise<void> {
   const documents = parseAllDocuments(readFileSync(join(repository, 'install.yaml'), 'utf8'));
   await create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: user, namespace: name } });
   for (const [role, namespace] of USERS[user]) {
-    const { rules, apiVersion } = documents.find((one) => one.getIn(['metadata', 'name']) === `quorum-operator-${role}`)!.toJS();
+    const { rules, apiVersion } = documents
+      .find((one) => one.getIn(['metadata', 'name']) === `quorum-operator-${role}`)!
+      .toJS();
     const metadata = { name: `${name}-${role}` };
     await create({ apiVersion, kind: 'ClusterRole', metadata, rules });
     await create({
@@ -50,7 +52,9 @@ async function createUser(user: keyof typeof USERS): Promise<void> {
       subjects: [{ kind: 'ServiceAccount', name: user, namespace: name }],
     });
   }
-  const reply = await api.request('POST', `/api/v1/namespaces/${name}/serviceaccounts/${user}/token`, { body: { spec: {} } });
+  const reply = await api.request('POST', `/api/v1/namespaces/${name}/serviceaccounts/${user}/token`, {
+    body: { spec: {} },
+  });
   const config = parse(readFileSync(apiServer().kubeconfig, 'utf8'));
   config.users[0].user = { token: JSON.parse(reply.text).status.token };
   writeFileSync(join(folder, user), stringify(config));
@@ -63,11 +67,26 @@ beforeAll(async () => {
     await create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: `${name}-${one}` } });
   for (const manifest of stored.all) await create(manifest);
   const lastBlock = { number: 5000, time: new Date().toISOString() };
-  await admin.patch(QUORUMNODES, stored.named('alpha-member').metadata, { status: { lastBlock } }, { subresource: 'status' });
-  const storageClass = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', provisioner: 'example.com/none', metadata: { name } };
+  await admin.patch(
+    QUORUMNODES,
+    stored.named('alpha-member').metadata,
+    { status: { lastBlock } },
+    { subresource: 'status' },
+  );
+  const storageClass = {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    provisioner: 'example.com/none',
+    metadata: { name },
+  };
   await api.request('POST', '/apis/storage.k8s.io/v1/storageclasses', { body: storageClass });
   const spec = { storageClassName: name, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-  await create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data-alpha-member-0', namespace: alpha }, spec });
+  await create({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'data-alpha-member-0', namespace: alpha },
+    spec,
+  });
   await Promise.all([createUser('auditor'), createUser('editor')]);
 });
 
@@ -86,10 +105,16 @@ async function plan(user: keyof typeof USERS, edit: (network: Manifests) => unkn
   if (user === 'editor') edited.all = edited.all.filter(({ metadata }) => metadata.namespace === alpha);
   const client = cluster({ kubeconfig: join(folder, user) });
   const send = vi.spyOn(client, 'send');
-  const result = await planChanges(await readCluster(client, edited.input), edited.input, options).finally(() => client.close());
+  const result = await planChanges(await readCluster(client, edited.input), edited.input, options).finally(() =>
+    client.close(),
+  );
   const calls = send.mock.calls.map(([call]) => call);
   expect(calls.length).toBeGreaterThan(4);
-  expect(calls.filter(({ method, path, query }) => path.includes('secrets') || (method !== 'GET' && query?.dryRun !== 'All'))).toEqual([]);
+  expect(
+    calls.filter(
+      ({ method, path, query }) => path.includes('secrets') || (method !== 'GET' && query?.dryRun !== 'All'),
+    ),
+  ).toEqual([]);
   return result;
 }
 
@@ -101,8 +126,16 @@ test('the command exits with 0, 3, 4 and 1 for no change, safe changes, dangerou
     edited.set('bravo-member', fields);
     return runPlugin(['plan', '-f', '-', '-o', 'json', '--kubeconfig', join(folder, 'auditor')], {}, edited.text);
   });
-  const results = (await Promise.all(runs)).map(({ code, stdout, stderr }) => [code, stderr || JSON.parse(stdout).outcome]);
-  expect(results).toEqual([[0, 'NoChange'], [3, 'Safe'], [4, 'Dangerous'], [1, 'Error']]);
+  const results = (await Promise.all(runs)).map(({ code, stdout, stderr }) => [
+    code,
+    stderr || JSON.parse(stdout).outcome,
+  ]);
+  expect(results).toEqual([
+    [0, 'NoChange'],
+    [3, 'Safe'],
+    [4, 'Dangerous'],
+    [1, 'Error'],
+  ]);
 });
 
 test.each(['auditor', 'editor'] as const)('an %s learns that a volume cannot grow', async (user) => {
@@ -130,24 +163,43 @@ test("an editor's dry run finds an admission policy, and leaves the resource as 
 test("--prune covers only the namespaces of an organization's manifests, and deletes nothing", async () => {
   const result = await plan('editor', (network) => network.remove('alpha-member'), { prune: true });
   expect(result.changes).toEqual([{ action: 'delete', resource: `QuorumNode ${alpha}/alpha-member`, fields: [] }]);
-  expect((await admin.get(QUORUMNODES, stored.named('alpha-member').metadata))?.metadata).not.toHaveProperty('deletionTimestamp');
+  expect((await admin.get(QUORUMNODES, stored.named('alpha-member').metadata))?.metadata).not.toHaveProperty(
+    'deletionTimestamp',
+  );
 });
 
 test('manifests for a namespace that the user may not read are an error, and are not taken for new', async () => {
   const client = cluster({ kubeconfig: join(folder, 'editor') });
-  await expect(readCluster(client, stored.input).finally(() => client.close())).rejects.toThrow(/lacks permission to list/);
+  await expect(readCluster(client, stored.input).finally(() => client.close())).rejects.toThrow(
+    /lacks permission to list/,
+  );
 });
 
 test('a rollout that was paused by hand stays paused, as after kubectl apply', async () => {
   const { metadata } = stored.named('charlie-validator');
   await admin.patch(QUORUMNODES, metadata, { spec: { rollout: { paused: true } } }, { fieldManager: 'kubectl-quorum' });
   expect((await plan('auditor', () => {})).outcome).toBe('NoChange');
-  expect(reasons(await plan('auditor', (network) => network.set(metadata.name, { image: 'quorum:2' })))).toEqual(['RolloutWaiting']);
+  expect(reasons(await plan('auditor', (network) => network.set(metadata.name, { image: 'quorum:2' })))).toEqual([
+    'RolloutWaiting',
+  ]);
 });
 
 test('an edit of policies waits for the administrator quorum only where that is on', async () => {
-  const condition = { type: 'ChangesConfirmed', status: 'True', reason: 'ChangesConfirmed', message: '', lastTransitionTime: '2027-01-01T00:00:00Z' };
-  await admin.patch(HSMSIGNERS, stored.named('bravo-signer').metadata, { status: { conditions: [condition] } }, { subresource: 'status' });
-  const result = await plan('auditor', (network) => ['alpha', 'bravo'].map((one) => network.named(`${one}-signer`).spec.policies[0].roles.push('intern')));
+  const condition = {
+    type: 'ChangesConfirmed',
+    status: 'True',
+    reason: 'ChangesConfirmed',
+    message: '',
+    lastTransitionTime: '2027-01-01T00:00:00Z',
+  };
+  await admin.patch(
+    HSMSIGNERS,
+    stored.named('bravo-signer').metadata,
+    { status: { conditions: [condition] } },
+    { subresource: 'status' },
+  );
+  const result = await plan('auditor', (network) =>
+    ['alpha', 'bravo'].map((one) => network.named(`${one}-signer`).spec.policies[0].roles.push('intern')),
+  );
   expect(reasons(result).filter((reason) => /^[A-Z]/.test(reason))).toEqual(['NoQuorum', 'ChangesPending']);
 });

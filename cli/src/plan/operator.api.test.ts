@@ -32,14 +32,22 @@ const EDITS: Record<string, Edit> = {
     for (const name of ['bravo-validator', 'bravo-member']) network.set(name, { image: `test.local/quorum:${count}` });
   },
   'rate limit': (network, pick, count) => network.set(pick(NODES), { rpc: { limits: { burst: 1000 + count } } }),
-  'clients of a node': (network, _, count) => network.set('bravo-validator', { rpc: { clients: [{ namespace: `apps-${count}` }] } }),
-  'pod label': (network, pick, count) => network.set(pick([...NODES, ...SIGNERS, 'alpha-tessera']), { pod: { labels: { team: `t${count}` } } }),
-  exposure: (network, pick, count) => network.set(pick(['bravo-member', 'alpha-tessera']), { exposure: { type: 'Address', address: `192.0.2.${count}` } }),
+  'clients of a node': (network, _, count) =>
+    network.set('bravo-validator', { rpc: { clients: [{ namespace: `apps-${count}` }] } }),
+  'pod label': (network, pick, count) =>
+    network.set(pick([...NODES, ...SIGNERS, 'alpha-tessera']), { pod: { labels: { team: `t${count}` } } }),
+  exposure: (network, pick, count) =>
+    network.set(pick(['bravo-member', 'alpha-tessera']), {
+      exposure: { type: 'Address', address: `192.0.2.${count}` },
+    }),
   'deletion policy': (network, pick) => network.set(pick(SIGNERS), { deletionPolicy: 'Delete' }),
-  'geth setting': (network, _, count) => network.set(network.name, { geth: { rpcGasCap: `${30_000_000 + count}` } }),
-  contact: (network, _, count) => Object.assign(network.consortium.spec.organizations[2], { contact: `${count}@example.com` }),
-  jurisdiction: (network, pick, count) => Object.assign(pick(network.consortium.spec.organizations.slice(0, 2)), { jurisdictions: [`eu-${count}`] }),
-  'distant transition': (network, _, count) => network.set(network.name, { transitions: [transitionAt(1_000_000 + count)] }),
+  'geth setting': (network, _, count) => network.set(network.name, { geth: { rpcGasCap: 30_000_000 + count } }),
+  contact: (network, _, count) =>
+    Object.assign(network.consortium.spec.organizations[2], { contact: `${count}@example.com` }),
+  jurisdiction: (network, pick, count) =>
+    Object.assign(pick(network.consortium.spec.organizations.slice(0, 2)), { jurisdictions: [`eu-${count}`] }),
+  'distant transition': (network, _, count) =>
+    network.set(network.name, { transitions: [transitionAt(1_000_000 + count)] }),
   policy: (network, pick, count) => network.named(pick(SIGNERS)).spec.policies[0].roles.push(`role-${count}`),
   sessions: (network, pick, count) => network.set(pick(SIGNERS), { sessions: { maxMinutes: 100 + count } }),
   account: (network, pick, count) => {
@@ -47,10 +55,17 @@ const EDITS: Record<string, Edit> = {
     spec.keys = [...(spec.keys ?? [{ name: 'default' }]), { name: `key-${count}` }];
   },
   replicas: (network) => network.set('bravo-signer', { replicas: 3 }),
-  'Postgres image': (network, pick, count) => Object.assign(network.named(pick(SIGNERS)).spec.database.provision, { image: `test.local/postgres:${count}` }),
+  'Postgres image': (network, pick, count) =>
+    Object.assign(network.named(pick(SIGNERS)).spec.database.provision, { image: `test.local/postgres:${count}` }),
   'Tessera image': (network, _, count) => network.set('alpha-tessera', { image: `test.local/tessera:${count}` }),
-  'Tessera key': (network, _, count) => network.named('alpha-tessera').spec.keys.push({ name: `key-${count}`, secretRef: { name: `key-${count}`, generate: true } }),
-  'Tessera key rotation': (network, _, count) => Object.assign(network.named('alpha-tessera').metadata, { annotations: { 'quorum-operator.io/rotate-key': `${count}` } }),
+  'Tessera key': (network, _, count) =>
+    network
+      .named('alpha-tessera')
+      .spec.keys.push({ name: `key-${count}`, secretRef: { name: `key-${count}`, generate: true } }),
+  'Tessera key rotation': (network, _, count) =>
+    Object.assign(network.named('alpha-tessera').metadata, {
+      annotations: { 'quorum-operator.io/rotate-key': `${count}` },
+    }),
   'another Tessera': (network, pick) => network.addTessera(pick(['bravo', 'charlie'])),
   'another member': (network, _, count) => network.add('QuorumNode', `delta-member${count}`, { role: 'Member' }),
 };
@@ -58,16 +73,20 @@ const EDITS: Record<string, Edit> = {
 /** Edits that the next step reverts. */
 const TRIALS: Record<string, Edit> = {
   'another validator': (network, pick, count) => network.addValidator(`${pick(['alpha', 'delta'])}-second${count}`),
-  'mistyped signer': (network) => network.set('alpha-member', { signerRef: { name: 'singer' }, logging: { verbosity: 5 } }),
+  'mistyped signer': (network) =>
+    network.set('alpha-member', { signerRef: { name: 'singer' }, logging: { verbosity: 5 } }),
   'mistyped Tessera': (network) => network.set('bravo-member', { tesseraRef: { name: 'tesera' } }),
-  'past transition': (network) => network.set(network.name, { transitions: [transitionAt(900), ...(network.consortium.spec.transitions ?? [])] }),
+  'past transition': (network) =>
+    network.set(network.name, { transitions: [transitionAt(900), ...(network.consortium.spec.transitions ?? [])] }),
   'one validator entry': (network) => network.consortium.spec.validators.splice(1),
   'network ID': (network) => network.set(network.name, { networkId: 7 }),
   'chain ID': (network) => network.set(network.name, { chainId: 7 }),
   'smaller volume': (network) => network.set('alpha-member', { storage: { size: '500Mi' } }),
   'larger volume': (network) => network.set('alpha-member', { storage: { size: '5Gi' } }),
-  'unknown time zone': (network, pick) => Object.assign(network.named(pick(SIGNERS)).spec.policies[0], { timeZone: 'Europe/Atlantis' }),
-  'replaced Tessera key': (network) => network.set('alpha-tessera', { keys: [{ name: 'other', secretRef: { name: 'other', generate: true } }] }),
+  'unknown time zone': (network, pick) =>
+    Object.assign(network.named(pick(SIGNERS)).spec.policies[0], { timeZone: 'Europe/Atlantis' }),
+  'replaced Tessera key': (network) =>
+    network.set('alpha-tessera', { keys: [{ name: 'other', secretRef: { name: 'other', generate: true } }] }),
 };
 
 /** A deleted validator cannot return, so this ends each network's sequence. */
@@ -91,7 +110,9 @@ afterAll(async () => {
 });
 
 function resourcesOf(name: string): Manifest[] {
-  const all: Manifest[] = [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS].flatMap((type) => cluster.informers.of<Manifest>(type).list());
+  const all: Manifest[] = [CONSORTIUMS, QUORUMNODES, TESSERANODES, HSMSIGNERS].flatMap((type) =>
+    cluster.informers.of<Manifest>(type).list(),
+  );
   return all.filter(({ metadata, spec }) => (spec.consortiumRef ?? metadata).name === name);
 }
 
@@ -103,7 +124,10 @@ function reported(name: string): string[] {
     if (observedGeneration !== resource.metadata.generation) return `${titleOf(resource)} NotObserved`;
     return conditions
       .filter(({ type, status }: Manifest) => (type === 'Stalled' ? status === 'True' : status === 'False'))
-      .filter(({ type, reason }: Manifest) => ['Ready', 'Stalled', 'Applied'].includes(type) || reason === 'TransitionRefused')
+      .filter(
+        ({ type, reason }: Manifest) =>
+          ['Ready', 'Stalled', 'Applied'].includes(type) || reason === 'TransitionRefused',
+      )
       .flatMap(({ reason }: Manifest) => (INCIDENTAL.has(reason) ? [] : `${titleOf(resource)} ${reason}`));
   });
   return [...new Set(found)].sort();
@@ -113,10 +137,14 @@ function reported(name: string): string[] {
 async function apply(network: Manifests): Promise<string[]> {
   const refused: string[] = [];
   for (const manifest of JSON.parse(JSON.stringify(network.all))) {
-    const reply = await until(async () => {
-      const sent = await api.apply(manifest);
-      return sent.status !== 404 && sent;
-    }, `the namespace of ${titleOf(manifest)} exists`, 60_000);
+    const reply = await until(
+      async () => {
+        const sent = await api.apply(manifest);
+        return sent.status !== 404 && sent;
+      },
+      `the namespace of ${titleOf(manifest)} exists`,
+      60_000,
+    );
     if (reply.status >= 400) refused.push(titleOf(manifest));
   }
   for (const resource of resourcesOf(network.name)) {
@@ -128,10 +156,14 @@ async function apply(network: Manifests): Promise<string[]> {
 function predicted({ effects }: Plan, validators: number) {
   const errors = effects.filter(({ severity }) => severity === 'Error');
   const isByServer = ({ reason }: { reason: string }) => /^(FieldValue|RefusedByCluster)/.test(reason);
-  const details = (reason: string): Manifest[] => effects.filter((one) => one.reason === reason).map((one) => one.details);
+  const details = (reason: string): Manifest[] =>
+    effects.filter((one) => one.reason === reason).map((one) => one.details);
   return {
     refused: [...new Set(errors.filter(isByServer).map(({ resource }) => resource))],
-    reported: errors.filter((one) => !isByServer(one)).map(({ resource, reason }) => `${resource} ${reason}`).sort(),
+    reported: errors
+      .filter((one) => !isByServer(one))
+      .map(({ resource, reason }) => `${resource} ${reason}`)
+      .sort(),
     restarted: [...new Set(details('Restart').map(({ workload }) => workload))].sort(),
     validators: details('ValidatorSet')[0]?.after.validators ?? validators,
   };
@@ -143,7 +175,11 @@ async function planAndApply(expect: ExpectStatic, network: Manifests, step: stri
   const expected = predicted(plan, cluster.chains.validators(name).length);
   const start = cluster.restarts.length;
   const refused = await apply(network);
-  const restarts = () => cluster.restarts.slice(start).filter(({ metadata }) => metadata.namespace!.startsWith(`${name}-`)).map(titleOf);
+  const restarts = () =>
+    cluster.restarts
+      .slice(start)
+      .filter(({ metadata }) => metadata.namespace!.startsWith(`${name}-`))
+      .map(titleOf);
   const observed = () => ({
     refused,
     reported: reported(name),
@@ -157,7 +193,9 @@ async function planAndApply(expect: ExpectStatic, network: Manifests, step: stri
     last = JSON.stringify([observed(), restarts()]);
   }
   const stages = new Map(plan.effects.map(({ details }: Manifest) => [details?.workload, details?.stage]));
-  const order = restarts().map((title) => stages.get(title)).filter((stage) => ['Member', 'Validator'].includes(stage));
+  const order = restarts()
+    .map((title) => stages.get(title))
+    .filter((stage) => ['Member', 'Validator'].includes(stage));
   expect(order, message).toEqual(order.toSorted());
 }
 

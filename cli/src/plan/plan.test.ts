@@ -27,7 +27,8 @@ const inSection = ({ effects }: Plan, ...sections: Effect['section'][]): string[
   effects
     .filter(({ section }) => sections.includes(section))
     .map(({ reason, resource }) => `${reason} ${resource?.split(/[ /]/).at(-1)}`);
-const detailsOf = ({ effects }: Plan, reason: string) => effects.filter((one) => one.reason === reason).map(({ details }) => details);
+const detailsOf = ({ effects }: Plan, reason: string) =>
+  effects.filter((one) => one.reason === reason).map(({ details }) => details);
 const annotate = (network: Manifests, name: string, key: string, value: string) =>
   Object.assign(network.named(name).metadata, { annotations: { [`quorum-operator.io/${key}`]: value } });
 const withFive: Edit = (network) => network.addValidator('delta-second');
@@ -37,7 +38,10 @@ test.each(['consortium', 'one-node', 'one-signer', 'lone-member', 'tessera-segme
   'finds no change between example %s and itself',
   async (name) => {
     const input = { manifests: examples(`${name}.yaml`).flatMap(parseManifests) };
-    expect(await planChanges(readBase(input), input, { prune: true })).toMatchObject({ outcome: 'NoChange', effects: [] });
+    expect(await planChanges(readBase(input), input, { prune: true })).toMatchObject({
+      outcome: 'NoChange',
+      effects: [],
+    });
   },
 );
 
@@ -53,15 +57,35 @@ test('lists a new network without votes or restarts, and with its permissions', 
 });
 
 test.each<[string, Edit, string[], Edit?]>([
-  ['a removed tesseraRef', (n) => n.set('alpha-member', { tesseraRef: undefined }), ['PrivateStateDiverges alpha-member']],
-  ['deletionPolicy Delete', (n) => n.set('alpha-signer', { deletionPolicy: 'Delete' }), ['DeletionPolicyDelete alpha-signer']],
+  [
+    'a removed tesseraRef',
+    (n) => n.set('alpha-member', { tesseraRef: undefined }),
+    ['PrivateStateDiverges alpha-member'],
+  ],
+  [
+    'deletionPolicy Delete',
+    (n) => n.set('alpha-signer', { deletionPolicy: 'Delete' }),
+    ['DeletionPolicyDelete alpha-signer'],
+  ],
   ['a larger volume', (n) => n.set('alpha-member', { storage: { size: '2Gi' } }), ['VolumeGrows alpha-member']],
   ['gcMode Full', (n) => n.set('bravo-member', { gcMode: 'Full' }), ['HistoryNotKept bravo-member']],
-  ['a shorter ledger', (n) => n.set('alpha-signer', { ledger: { retentionDays: 7 } }), ['RetentionShortened alpha-signer']],
-  ["another signer's database", (n) => n.set('bravo-signer', { database: { postgres: POSTGRES } }), ['DatabaseChanged bravo-signer']],
+  [
+    'a shorter ledger',
+    (n) => n.set('alpha-signer', { ledger: { retentionDays: 7 } }),
+    ['RetentionShortened alpha-signer'],
+  ],
+  [
+    "another signer's database",
+    (n) => n.set('bravo-signer', { database: { postgres: POSTGRES } }),
+    ['DatabaseChanged bravo-signer'],
+  ],
   ['a distant transition', (n) => n.set('demo', { transitions: [transitionAt(100_000)] }), ['TransitionAccepted demo']],
   ['a forgotten key', (n) => annotate(n, 'alpha-tessera', 'forget-key', 'old'), ['KeyForgotten alpha-tessera']],
-  ['a network ID behind a paused rollout', (n) => n.set('demo', { networkId: 7, rollout: { paused: true } }), ['NetworkIdChanged demo']],
+  [
+    'a network ID behind a paused rollout',
+    (n) => n.set('demo', { networkId: 7, rollout: { paused: true } }),
+    ['NetworkIdChanged demo'],
+  ],
   [
     'a pruned signer with deletionPolicy Delete',
     (n) => n.remove('bravo-signer'),
@@ -86,10 +110,22 @@ test.each<[string, Edit, string[], Edit?]>([
 test.each<[string, Edit, string[]]>([
   ['another network ID', (n) => n.set('demo', { networkId: 7 }), ['FieldValueInvalid demo']],
   ['another chain ID', (n) => n.set('demo', { chainId: 7, networkId: 83210 }), ['FieldValueForbidden demo']],
-  ['a transition that is too soon for any chain', (n) => n.set('demo', { transitions: [transitionAt(20)] }), ['TransitionRefused demo']],
+  [
+    'a transition that is too soon for any chain',
+    (n) => n.set('demo', { transitions: [transitionAt(20)] }),
+    ['TransitionRefused demo'],
+  ],
   ['four validator entries cut to one', (n) => n.consortium.spec.validators.splice(1), ['ValidatorUndeclared demo']],
-  ['a fourth validator that is removed', (n) => n.remove('delta-validator'), ['RemovalNeedsConfirmation delta-validator']],
-  ['a mistyped signerRef', (n) => n.set('alpha-member', { signerRef: { name: 'singer' }, image: 'a:1' }), ['SignerNotFound alpha-member']],
+  [
+    'a fourth validator that is removed',
+    (n) => n.remove('delta-validator'),
+    ['RemovalNeedsConfirmation delta-validator'],
+  ],
+  [
+    'a mistyped signerRef',
+    (n) => n.set('alpha-member', { signerRef: { name: 'singer' }, image: 'a:1' }),
+    ['SignerNotFound alpha-member'],
+  ],
   ['a pruned Tessera that a node uses', (n) => n.remove('alpha-tessera'), ['TesseraNotFound alpha-member']],
   [
     'a replaced Tessera key',
@@ -123,12 +159,20 @@ test('counts a removed resource as dangerous even without --prune', async () => 
 
 describe('votes', () => {
   const sizes = (result: Plan) =>
-    detailsOf(result, 'ValidatorSet').flatMap(({ before, after }) => [before, after].map((one) => [one.validators, one.tolerates]));
+    detailsOf(result, 'ValidatorSet').flatMap(({ before, after }) =>
+      [before, after].map((one) => [one.validators, one.tolerates]),
+    );
 
   test('a fifth validator is safe, and restarts nobody', async () => {
     const result = await plan(withFive);
-    expect([result.outcome, inSection(result, 'validators', 'restarts')]).toEqual(['Safe', ['ValidatorSet demo', 'VotedIn delta-second']]);
-    expect(sizes(result)).toEqual([[4, 1], [5, 1]]);
+    expect([result.outcome, inSection(result, 'validators', 'restarts')]).toEqual([
+      'Safe',
+      ['ValidatorSet demo', 'VotedIn delta-second'],
+    ]);
+    expect(sizes(result)).toEqual([
+      [4, 1],
+      [5, 1],
+    ]);
   });
 
   test('a confirmed removal of the fourth validator leaves no tolerance', async () => {
@@ -136,29 +180,58 @@ describe('votes', () => {
       (n) => n.remove('delta-validator'),
       (n) => annotate(n, 'delta-validator', 'confirm-removal', 'delta-validator'),
     );
-    expect([result.outcome, sizes(result)]).toEqual(['Dangerous', [[4, 1], [3, 0]]]);
+    expect([result.outcome, sizes(result)]).toEqual([
+      'Dangerous',
+      [
+        [4, 1],
+        [3, 0],
+      ],
+    ]);
   });
 
   test('a replacement joins before the fourth validator leaves', async () => {
     const result = await plan((n) => [n.remove('delta-validator'), withFive(n)]);
-    expect(inSection(result, 'refused', 'validators')).toEqual(['ValidatorSet demo', 'VotedIn delta-second', 'VotedOut delta-validator']);
+    expect(inSection(result, 'refused', 'validators')).toEqual([
+      'ValidatorSet demo',
+      'VotedIn delta-second',
+      'VotedOut delta-validator',
+    ]);
   });
 
   test('a vote that half of the validators withhold does not pass', async () => {
-    const result = await plan(withFive, (n) => ['alpha', 'bravo'].map((one) => annotate(n, `${one}-validator`, 'withhold-votes', 'true')));
-    expect([inSection(result, 'validators'), sizes(result)]).toEqual([['ValidatorSet demo', 'VotesMissing delta-second'], [[4, 1], [4, 1]]]);
+    const result = await plan(withFive, (n) =>
+      ['alpha', 'bravo'].map((one) => annotate(n, `${one}-validator`, 'withhold-votes', 'true')),
+    );
+    expect([inSection(result, 'validators'), sizes(result)]).toEqual([
+      ['ValidatorSet demo', 'VotesMissing delta-second'],
+      [
+        [4, 1],
+        [4, 1],
+      ],
+    ]);
   });
 
   test('a validator in another cluster is voted out when its entry is removed', async () => {
-    const publicKey = '79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8';
+    const publicKey =
+      '79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8';
     const result = await plan(
       (n) => n.consortium.spec.validators.pop(),
       ({ consortium: { spec } }) => {
         spec.organizations.push({ name: 'echo', hosted: false, remote: { cidrs: ['192.0.2.0/24'] } });
-        spec.validators.push({ organization: 'echo', address: '0x7e5f4552091a69125d5dfcb7b8c2659029395bdf', enode: `enode://${publicKey}@192.0.2.9:30303` });
+        spec.validators.push({
+          organization: 'echo',
+          address: '0x7e5f4552091a69125d5dfcb7b8c2659029395bdf',
+          enode: `enode://${publicKey}@192.0.2.9:30303`,
+        });
       },
     );
-    expect([inSection(result, 'validators'), sizes(result)]).toEqual([['ValidatorSet demo', 'VotedOut demo'], [[5, 1], [4, 1]]]);
+    expect([inSection(result, 'validators'), sizes(result)]).toEqual([
+      ['ValidatorSet demo', 'VotedOut demo'],
+      [
+        [5, 1],
+        [4, 1],
+      ],
+    ]);
   });
 });
 
@@ -167,16 +240,33 @@ describe('restarts', () => {
   const asThree: Edit = (n) => n.remove('delta-validator');
 
   test('members restart before validators, whatever the order of the manifests', async () => {
-    const result = await plan((n) => ['charlie-validator', 'bravo-member'].map((name) => n.set(name, { image: 'quorum:2' })));
+    const result = await plan((n) =>
+      ['charlie-validator', 'bravo-member'].map((name) => n.set(name, { image: 'quorum:2' })),
+    );
     expect(result.outcome).toBe('Safe');
     expect(detailsOf(result, 'Restart')).toEqual([
-      { workload: 'StatefulSet demo-bravo/bravo-member', stage: 'Member', causes: ['the image (quorum:2)'], pauses: NONE },
-      { workload: 'StatefulSet demo-charlie/charlie-validator', stage: 'Validator', causes: ['the image (quorum:2)'], pauses: NONE },
+      {
+        workload: 'StatefulSet demo-bravo/bravo-member',
+        stage: 'Member',
+        causes: ['the image (quorum:2)'],
+        pauses: NONE,
+      },
+      {
+        workload: 'StatefulSet demo-charlie/charlie-validator',
+        stage: 'Validator',
+        causes: ['the image (quorum:2)'],
+        pauses: NONE,
+      },
     ]);
   });
 
   test.each<[string, Edit, string[], object, Edit?]>([
-    ["a signer's only gateway", (n) => n.set('alpha-signer', { sessions: { maxMinutes: 99 } }), ['alpha-member'], { signing: ['HsmSigner demo-alpha/alpha-signer'] }],
+    [
+      "a signer's only gateway",
+      (n) => n.set('alpha-signer', { sessions: { maxMinutes: 99 } }),
+      ['alpha-member'],
+      { signing: ['HsmSigner demo-alpha/alpha-signer'] },
+    ],
     ['one of two gateways', (n) => n.set('bravo-signer', { sessions: { maxMinutes: 99 } }), ['bravo-signer'], {}],
     [
       "a signer's Postgres",
@@ -199,7 +289,10 @@ describe('restarts', () => {
     ],
     [
       'one of three validators, with allow-halt',
-      (n) => [n.set('charlie-validator', { image: 'quorum:2' }), annotate(n, 'charlie-validator', 'allow-halt', 'true')],
+      (n) => [
+        n.set('charlie-validator', { image: 'quorum:2' }),
+        annotate(n, 'charlie-validator', 'allow-halt', 'true'),
+      ],
       ['charlie-validator'],
       { chain: true },
       asThree,
@@ -229,15 +322,33 @@ describe('restarts', () => {
 describe('permissions', () => {
   test('names the role, the asset, the recipient and the limit of a new permission, and restarts no pod', async () => {
     const result = await plan((n) => n.named('alpha-signer').spec.policies[0].roles.push('intern'));
-    expect([result.outcome, inSection(result, 'permissions', 'restarts')]).toEqual(['Dangerous', ['new_permission alpha-signer', 'policies alpha-signer']]);
+    expect([result.outcome, inSection(result, 'permissions', 'restarts')]).toEqual([
+      'Dangerous',
+      ['new_permission alpha-signer', 'policies alpha-signer'],
+    ]);
     expect(result.effects[0]!.message).toMatch(new RegExp(`intern.*${TOKEN}.*${PAYEE}.*1,?000`));
   });
 
   test.each<[string, Edit, string, Plan['outcome']]>([
     ['all policies are removed', (n) => n.set('alpha-signer', { policies: [] }), 'unlimited_access', 'Dangerous'],
-    ['an issuer is added', (n) => n.set('alpha-signer', { issuers: [{ issuer: 'https://login.example', discovery: {} }] }), 'issuer_changed', 'Dangerous'],
-    ["a signing node's issuer is added", (n) => n.set('alpha-member', { rpc: { issuers: [{ issuer: 'https://login.example', discovery: {} }] } }), 'issuer_changed', 'Dangerous'],
-    ['a limit is lowered', (n) => Object.assign(n.named('alpha-signer').spec.policies[0].tokens[0], { maxPerDay: '5' }), 'policies', 'Safe'],
+    [
+      'an issuer is added',
+      (n) => n.set('alpha-signer', { issuers: [{ issuer: 'https://login.example', discovery: {} }] }),
+      'issuer_changed',
+      'Dangerous',
+    ],
+    [
+      "a signing node's issuer is added",
+      (n) => n.set('alpha-member', { rpc: { issuers: [{ issuer: 'https://login.example', discovery: {} }] } }),
+      'issuer_changed',
+      'Dangerous',
+    ],
+    [
+      'a limit is lowered',
+      (n) => Object.assign(n.named('alpha-signer').spec.policies[0].tokens[0], { maxPerDay: '5' }),
+      'policies',
+      'Safe',
+    ],
   ])('when %s, the first line has the reason of the administrators’ change', async (_, edit, reason, outcome) => {
     const result = await plan(edit);
     expect([inSection(result, 'permissions')[0], result.outcome]).toEqual([`${reason} alpha-signer`, outcome]);

@@ -14,6 +14,8 @@ export interface Revision {
   readonly resources: ReadonlyMap<string, Resource>;
   /** Namespaces and ConfigMaps. */
   readonly context: ReadonlyMap<string, KubeObject>;
+  /** Those of the operator's default images that a running workload shows. */
+  readonly defaultImages?: Readonly<Partial<Record<`default${'Quorum' | 'Tessera' | 'Postgres'}Image`, string>>>;
 }
 
 export type DryRun =

@@ -2,11 +2,32 @@ import { expect, test } from 'vitest';
 import type { Plan } from './effect.ts';
 import { renderMarkdown, renderText } from './text.ts';
 
-const NAMES = ['@team', '#12', '<img src=x>', '[a](https://example.com)', 'www.example.com', ':tada:', '**b**', '`x`', '|'];
+const NAMES = [
+  '@team',
+  '#12',
+  '<img src=x>',
+  '[a](https://example.com)',
+  'www.example.com',
+  ':tada:',
+  '**b**',
+  '`x`',
+  '|',
+];
 
 function planWith(name: string): Plan {
-  const effect = { section: 'permissions', severity: 'Danger', reason: 'r', resource: `HsmSigner ${name}`, message: `Payee ${name} is new.` } as const;
-  return { outcome: 'Dangerous', effects: [effect], changes: [{ action: 'update', resource: name, fields: [name] }], unknown: [name] };
+  const effect = {
+    section: 'permissions',
+    severity: 'Danger',
+    reason: 'r',
+    resource: `HsmSigner ${name}`,
+    message: `Payee ${name} is new.`,
+  } as const;
+  return {
+    outcome: 'Dangerous',
+    effects: [effect],
+    changes: [{ action: 'update', resource: name, fields: [name] }],
+    unknown: [name],
+  };
 }
 
 test.each(NAMES)('Markdown has the name %s only inside code spans', (name) => {

@@ -1,7 +1,7 @@
 /** The manifests of a network with every kind of workload, and edits of them. */
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
-import type { Input } from '../../src/plan/revision.ts';
 import { parseManifests } from '../../src/manifests/parse.ts';
+import type { Input } from '../../src/plan/revision.ts';
 
 const ORGANIZATIONS = ['alpha', 'bravo', 'charlie', 'delta'];
 export const TOKEN = `0x${'70'.repeat(20)}`;
@@ -21,8 +21,11 @@ export class Manifests {
       organizations: ORGANIZATIONS.map((organization) => ({ name: organization })),
     };
     this.all = [{ apiVersion: 'quorum-operator.io/v1alpha1', kind: 'Consortium', metadata: { name }, spec }];
-    for (const organization of ORGANIZATIONS) this.add('QuorumNode', `${organization}-validator`, { role: 'Validator' });
-    const policies = [{ name: 'payers', roles: ['payer'], tokens: [{ address: TOKEN, maxPerDay: '1000', recipients: [PAYEE] }] }];
+    for (const organization of ORGANIZATIONS)
+      this.add('QuorumNode', `${organization}-validator`, { role: 'Validator' });
+    const policies = [
+      { name: 'payers', roles: ['payer'], tokens: [{ address: TOKEN, maxPerDay: '1000', recipients: [PAYEE] }] },
+    ];
     const database = { provision: { storage: { size: '1Gi' } } };
     this.add('HsmSigner', 'alpha-signer', { policies, database });
     this.add('HsmSigner', 'bravo-signer', { policies, database, placement: 'Deployment' });
@@ -48,7 +51,12 @@ export class Manifests {
   /** The name begins with that of the organization. */
   add(kind: string, name: string, own: object): Manifest {
     const [organization] = name.split('-');
-    const spec = { consortiumRef: { name: this.name }, organization, environment: 'Development', ...structuredClone(own) };
+    const spec = {
+      consortiumRef: { name: this.name },
+      organization,
+      environment: 'Development',
+      ...structuredClone(own),
+    };
     const metadata = { name, namespace: `${this.name}-${organization}` };
     this.all.push({ apiVersion: 'quorum-operator.io/v1alpha1', kind, metadata, spec });
     return this.named(name);

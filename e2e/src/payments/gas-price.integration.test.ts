@@ -2,10 +2,11 @@ import { moveStep } from '@quorum-operator/cli/test/payments/move-step.ts';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
+import { SendWindows } from '@quorum-operator/signer-sidecar/features/transactions/send-window.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { Transaction, toBeHex, toQuantity, Wallet } from 'ethers';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { GWEI, PricedChain } from './priced-chain.ts';
 import { erc20, ROTATION, Treasury, type User } from './treasury.ts';
 
@@ -261,6 +262,19 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     const { hash } = await replace('adele', id, { cancel: true });
     expect(await ended(id)).toMatchObject({ state: 'replaced', replacedBy: hash });
     expect(await received()).toBe(0);
+  });
+
+  test("an administrator cannot raise a closed account's cancellation again and again", async () => {
+    const { id } = await pay();
+    await treasury.declare([{ name: 'other', accounts: ['reserve'], roles: ['payer'] }]);
+    // A stand-in for validators that leave the cancellation out at every price.
+    const isLeftOut = vi.spyOn(SendWindows.prototype, 'isLeftOut').mockReturnValue(true);
+    onTestFinished(() => isLeftOut.mockRestore());
+    expect((await replace('adele', id, { cancel: true })).gasPrice).toBe('1100000000');
+    expect((await replace('adele', id, { cancel: true })).rule).toBe('policyDefault');
+    await treasury.declarePrice(2n * GWEI);
+    const { hash } = await replace('adele', id, { cancel: true });
+    expect(await ended(id)).toMatchObject({ state: 'replaced', replacedBy: hash });
   });
 
   test.each([false, true])('the first version counts if it is mined instead (cancel: %s)', async (cancel) => {

@@ -42,7 +42,11 @@ export class StandInCluster {
   async start(kubeconfig: string, namespace: string): Promise<void> {
     this.client = await prepareCluster(kubeconfig, namespace);
     const storageClass = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', provisioner: 'example.com/none' };
-    await this.client.apply(types.STORAGECLASSES, { ...storageClass, metadata: { name: FIXED_CLASS } }, { fieldManager: 'test' });
+    await this.client.apply(
+      types.STORAGECLASSES,
+      { ...storageClass, metadata: { name: FIXED_CLASS } },
+      { fieldManager: 'test' },
+    );
     const controllers = (deps: ControllerDeps) => {
       const paired = new PairedStops(deps);
       this.chains.informers = deps.informers;
@@ -68,9 +72,18 @@ export class StandInCluster {
   async #run(): Promise<void> {
     while (!this.#isStopped) {
       const steps = [
-        ...this.informers.of(types.STATEFULSETS).list().map((one) => this.#syncStatefulSet(one)),
-        ...this.informers.of(types.DEPLOYMENTS).list().map((one) => this.#syncDeployment(one)),
-        ...this.informers.of(types.JOBS).list().map((one) => this.#runTokenJob(one)),
+        ...this.informers
+          .of(types.STATEFULSETS)
+          .list()
+          .map((one) => this.#syncStatefulSet(one)),
+        ...this.informers
+          .of(types.DEPLOYMENTS)
+          .list()
+          .map((one) => this.#syncDeployment(one)),
+        ...this.informers
+          .of(types.JOBS)
+          .list()
+          .map((one) => this.#runTokenJob(one)),
       ];
       // A step that acts on a lagging cache fails, and is repeated.
       await Promise.allSettled(steps);
@@ -84,13 +97,19 @@ export class StandInCluster {
     const revision = `${name}-${shortHash(JSON.stringify(spec.template))}`;
     if (status?.updateRevision !== revision || status.observedGeneration !== metadata.generation) {
       const data = { spec: { template: { $patch: 'replace', ...spec.template } } };
-      await this.#create(types.CONTROLLERREVISIONS, { namespace, name: revision, labels: { [labels.instance]: name } }, { data, revision: 1 });
+      await this.#create(
+        types.CONTROLLERREVISIONS,
+        { namespace, name: revision, labels: { [labels.instance]: name } },
+        { data, revision: 1 },
+      );
       await this.#create(types.SERVICEACCOUNTS, { namespace, name: 'default' }, {});
       await this.#createClaim(statefulSet);
       const next = { observedGeneration: metadata.generation, updateRevision: revision, replicas: 1 };
       return this.#setStatus(types.STATEFULSETS, statefulSet, next);
     }
-    const isHeld = this.informers.of(types.CONFIGMAPS).get({ namespace, name: objectNames.peers(name) })?.data?.[HOLD_FILE];
+    const isHeld = this.informers.of(types.CONFIGMAPS).get({ namespace, name: objectNames.peers(name) })?.data?.[
+      HOLD_FILE
+    ];
     for (const ordinal of [0, 1]) {
       const key = { namespace, name: `${name}-${ordinal}` };
       const pod = this.informers.pods.get(key);
@@ -104,7 +123,14 @@ export class StandInCluster {
         this.#known.set(keyString(key), revision);
       } else if (pod.status?.phase !== 'Running' && !isHeld) {
         const state = { running: { startedAt: '2026-01-01T00:00:00Z' } };
-        const running = (one: { name: string }) => ({ name: one.name, ready: true, restartCount: 0, image: '', imageID: '', state });
+        const running = (one: { name: string }) => ({
+          name: one.name,
+          ready: true,
+          restartCount: 0,
+          image: '',
+          imageID: '',
+          state,
+        });
         await this.#setStatus(types.PODS, pod, {
           phase: 'Running',
           podIP: '192.0.2.1',
@@ -119,8 +145,14 @@ export class StandInCluster {
   async #createClaim({ metadata: { name, namespace }, spec }: StatefulSet): Promise<void> {
     const [template] = spec.volumeClaimTemplates ?? [];
     if (!template) return;
-    const metadata = { namespace, name: `data-${name}-0`, labels: { ...spec.selector.matchLabels, ...template.metadata?.labels } };
-    await this.#create(types.PERSISTENTVOLUMECLAIMS, metadata, { spec: { ...template.spec, storageClassName: FIXED_CLASS, volumeName: name } });
+    const metadata = {
+      namespace,
+      name: `data-${name}-0`,
+      labels: { ...spec.selector.matchLabels, ...template.metadata?.labels },
+    };
+    await this.#create(types.PERSISTENTVOLUMECLAIMS, metadata, {
+      spec: { ...template.spec, storageClassName: FIXED_CLASS, volumeName: name },
+    });
     await this.#setStatus(types.PERSISTENTVOLUMECLAIMS, { metadata }, { phase: 'Bound' });
   }
 
@@ -145,11 +177,21 @@ export class StandInCluster {
     const file: TokenFile = JSON.parse(stored ?? fresh['token.json']!);
     const added = signer.spec.keys
       .filter(({ name }) => !file.keys.some((key) => key.name === name))
-      .map(({ name }) => ({ ...file.keys[0], name, label: name, id: randomBytes(8).toString('hex'), address: `0x${randomBytes(20).toString('hex')}` }));
+      .map(({ name }) => ({
+        ...file.keys[0],
+        name,
+        label: name,
+        id: randomBytes(8).toString('hex'),
+        address: `0x${randomBytes(20).toString('hex')}`,
+      }));
     const stringData = { ...fresh, 'token.json': JSON.stringify({ ...file, keys: [...file.keys, ...added] }) };
     await this.client.patch(types.SECRETS, keyOf(job), { stringData });
     const time = timestamp(new Date());
-    const conditions = ['SuccessCriteriaMet', 'Complete'].map((type) => ({ type, status: 'True', lastTransitionTime: time }));
+    const conditions = ['SuccessCriteriaMet', 'Complete'].map((type) => ({
+      type,
+      status: 'True',
+      lastTransitionTime: time,
+    }));
     await this.#setStatus(types.JOBS, job, { startTime: time, completionTime: time, succeeded: 1, conditions });
   }
 

@@ -45,7 +45,7 @@ export async function settle(revision: Revision, now: Date, earlier?: Settled): 
     const { name } = consortium.metadata;
     published.set(name, await publish(applied, consortium, now, earlier?.published.get(name)));
   }
-  const operator = earlier?.operator ?? operatorOf(revision);
+  const operator = earlier?.operator ?? { ...OPERATOR, ...revision.defaultImages };
   const workloads: Workload[] = [];
   const held = new Set<string>();
   const previous = Map.groupBy(earlier?.workloads.values() ?? [], ({ owner }) => titleOf(owner));
@@ -99,15 +99,4 @@ function withAssumedStatus(resource: Resource): Resource {
     default:
       return withStatus();
   }
-}
-
-/** A running resource without `spec.image` shows the operator's default image. */
-function operatorOf(revision: Revision): Surroundings['operator'] {
-  const imageOf = (kind: 'QuorumNode' | 'TesseraNode'): string | undefined =>
-    ofKind(revision, kind).find(({ spec, status }) => spec.image === undefined && status?.image)?.status?.image;
-  return {
-    ...OPERATOR,
-    defaultQuorumImage: imageOf('QuorumNode') ?? OPERATOR.defaultQuorumImage,
-    defaultTesseraImage: imageOf('TesseraNode') ?? OPERATOR.defaultTesseraImage,
-  };
 }

@@ -36,7 +36,13 @@ export function standInService(resource: QuorumNode | TesseraNode): Service {
   const digest = hash('sha256', keyString(keyOf(resource)), 'buffer');
   const ip = `10.${digest[0]}.${digest[1]}.${digest[2]}`;
   const spec = { type: resource.spec.exposure?.type, clusterIP: ip, ports: [{ nodePort: digest.readUInt16BE(3) }] };
-  return { apiVersion: 'v1', kind: 'Service', metadata: keyOf(resource), spec, status: { loadBalancer: { ingress: [{ ip }] } } } as Service;
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: keyOf(resource),
+    spec,
+    status: { loadBalancer: { ingress: [{ ip }] } },
+  } as Service;
 }
 
 /** Lists the keys that a Tessera has once it serves with its spec: the recorded ones that remain, and new ones. */

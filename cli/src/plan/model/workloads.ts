@@ -32,8 +32,8 @@ import * as tesseraPlan from '@quorum-operator/operator/controllers/tessera-node
 import type { ReadDeps } from '@quorum-operator/operator/domain/deps.ts';
 import { gatewayConfigSecret } from '@quorum-operator/operator/domain/gateway/config.ts';
 import { MEMBER_CAS_ANNOTATION } from '@quorum-operator/operator/domain/pki/annotations.ts';
-import { baseSecretName, generationName, generationOf } from '@quorum-operator/operator/domain/tessera/key-names.ts';
 import type { KeyInUse } from '@quorum-operator/operator/domain/tessera/gather-keys.ts';
+import { baseSecretName, generationName, generationOf } from '@quorum-operator/operator/domain/tessera/key-names.ts';
 import { withPodSettings } from '@quorum-operator/operator/domain/workload/pod-template/pod-settings.ts';
 import { type Applied, OPERATOR } from '../../manifests/relations/applied.ts';
 import type { Published } from './consortium.ts';

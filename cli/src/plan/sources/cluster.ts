@@ -7,10 +7,12 @@ import {
   CONFIGMAPS,
   NAMESPACES,
   PERSISTENTVOLUMECLAIMS,
+  STATEFULSETS,
   STORAGECLASSES,
 } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, type KubeObject, keyOf, type ResourceType } from '@quorum-operator/common/kube/types.ts';
 import { namespacesOf } from '@quorum-operator/operator/domain/directory/claims.ts';
+import { requestedImages } from '@quorum-operator/operator/domain/workload/pod-template/requested-images.ts';
 import { explainMissingPermission, missingPermission } from '../../base/errors.ts';
 import { membersOf, type NetworkState, readNetwork } from '../../cluster/read.ts';
 import { admitAll, type Entry } from '../../manifests/entries.ts';
@@ -45,7 +47,8 @@ export async function readCluster(client: KubeClient, input: Input): Promise<Bas
     cluster.unknown.add(
       `The plan assumes a healthy network, but these are not Ready: ${listed(unready.map(titleOf))}.`,
     );
-  return { resources: byTitle(resources), context: byTitle(context), unknown: cluster.unknown, cluster };
+  const defaultImages = await cluster.readDefaultImages(own);
+  return { resources: byTitle(resources), context: byTitle(context), defaultImages, unknown: cluster.unknown, cluster };
 }
 
 class Cluster {
@@ -85,6 +88,16 @@ class Cluster {
       this.#get<KubeObject>(kind === 'Namespace' ? NAMESPACES : CONFIGMAPS, metadata),
     );
     return found.flatMap((one) => one ?? []);
+  }
+
+  /** Lets the plan see that an image which is written out, or left out, is the one that runs already. */
+  async readDefaultImages(resources: readonly Resource[]): Promise<Baseline['defaultImages']> {
+    const users = new Map(resources.flatMap(defaultImageOf).map((use) => [use.setting, use]));
+    const found = await mapConcurrently([...users.values()], async ({ setting, key, container }) => {
+      const image = requestedImages((await this.#get(STATEFULSETS, key))?.spec.template).get(container);
+      return image === undefined ? [] : [[setting, image]];
+    });
+    return Object.fromEntries(found.flat());
   }
 
   dryRun({ definition, submitted }: Entry, stored: Resource | undefined): Promise<DryRun> {
@@ -174,4 +187,18 @@ function configMapsOf(resource: Resource): Key[] {
         : [];
   const { namespace } = resource.metadata;
   return issuers.flatMap(({ jwksConfigMapRef: reference }) => (reference ? { namespace, name: reference.name } : []));
+}
+
+/** Names the StatefulSet and container in which a resource runs one of the operator's default images. */
+function defaultImageOf(resource: Resource): { setting: string; key: Key; container: string }[] {
+  const key = keyOf(resource);
+  if (resource.kind === 'QuorumNode' && !resource.spec.image)
+    return [{ setting: 'defaultQuorumImage', key, container: 'geth' }];
+  if (resource.kind === 'TesseraNode' && !resource.spec.image)
+    return [{ setting: 'defaultTesseraImage', key, container: 'tessera' }];
+  const provision = resource.kind === 'HsmSigner' && resource.spec.database.provision;
+  if (!provision || provision.image) return [];
+  return [
+    { setting: 'defaultPostgresImage', key: { ...key, name: objectNames.postgres(key.name) }, container: 'postgres' },
+  ];
 }

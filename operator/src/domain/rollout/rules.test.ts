@@ -689,7 +689,11 @@ describe('the successor of a stopped pod', () => {
 it.each([
   ['waits for the change to reach a member', { outdatedSeconds: 1 }, 'wait'],
   ['restarts once the change has had time to reach a member', { outdatedSeconds: 4 }, 'restart'],
-  ['restarts at once in a network without members', { outdatedSeconds: 0, others: validator.others.slice(0, 3) }, 'restart'],
+  [
+    'restarts at once in a network without members',
+    { outdatedSeconds: 0, others: validator.others.slice(0, 3) },
+    'restart',
+  ],
 ])('a validator that has just become outdated %s', (_, change, kind) => {
   expect(rollout({ ...validator, ...change }).kind).toBe(kind);
 });

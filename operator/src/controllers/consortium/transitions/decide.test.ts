@@ -80,7 +80,11 @@ describe('an accepted transition', () => {
     const recorded = [{ ...fork(900), passed: false, state: 'Missed' as const }];
     for (const declared of [[fork(900)], []])
       expect(decide({ declared, recorded })).toEqual({ accepted: [], margin: 130, earliest: 1131 });
-    expect(decide({ declared: [fork(2000)], recorded })).toEqual({ accepted: [fork(2000)], margin: 130, earliest: 1131 });
+    expect(decide({ declared: [fork(2000)], recorded })).toEqual({
+      accepted: [fork(2000)],
+      margin: 130,
+      earliest: 1131,
+    });
   });
 
   it('can be removed or added at a block that no hosted node accepts', () => {
