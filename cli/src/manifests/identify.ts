@@ -27,7 +27,7 @@ const strings = z
 const context = z.object({
   apiVersion: z.literal('v1'),
   kind: z.enum(['Namespace', 'ConfigMap']),
-  metadata: z.object({ name: z.string(), namespace: z.string().nullish(), labels: strings }),
+  metadata: z.object({ name: z.string(), namespace: z.string().nullish(), labels: strings, annotations: strings }),
   data: strings,
   binaryData: strings,
 });

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { describe, expect, test } from 'vitest';
 import { examples } from '../../test/manifests/examples.ts';
@@ -150,6 +151,15 @@ test('prunes nothing while a document cannot be read', async () => {
   const manifests = parseManifests({ name: 'in.yaml', text: base.text.replace('"bravo-signer"', '"bravo-signer') });
   const result = await planChanges(readBase(base.input), { manifests }, { prune: true });
   expect([result.outcome, result.changes]).toEqual(['Error', []]);
+});
+
+test('keeps a removed resource that Helm, Argo CD and Flux are all told to keep', async () => {
+  const annotations = { ...NO_PRUNE_MARKS, 'helm.sh/resource-policy': 'keep' };
+  const result = await plan(
+    (n) => n.remove('bravo-member'),
+    (n) => Object.assign(n.named('bravo-member').metadata, { annotations }),
+  );
+  expect(result.outcome).toBe('NoChange');
 });
 
 test('counts a removed resource as dangerous even without --prune', async () => {

@@ -1,3 +1,4 @@
+import { ARGO_SYNC_OPTIONS, FLUX_PRUNE, NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
 import { GROUP } from '@quorum-operator/common/base/names.ts';
 import { mapConcurrently } from '@quorum-operator/common/base/parallel.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
@@ -101,7 +102,16 @@ function absentFrom(
     namespaces.has(one.metadata.namespace!) || (!partial && present.has(`Consortium ${networkOf(one)}`));
   const stored = [...before.resources.values()];
   const covered = before.cluster ? stored.filter(isCovered) : [...stored, ...before.context.values()];
-  return covered.filter((one) => !present.has(titleOf(one)) && !one.metadata.deletionTimestamp);
+  return covered.filter((one) => !present.has(titleOf(one)) && !one.metadata.deletionTimestamp && !isProtected(one));
+}
+
+/** Whether Helm, Argo CD and Flux all keep the object when it is removed from the manifests. */
+function isProtected({ metadata: { annotations = {} } }: KubeObject): boolean {
+  return (
+    annotations['helm.sh/resource-policy'] === 'keep' &&
+    annotations[FLUX_PRUNE] === NO_PRUNE_MARKS[FLUX_PRUNE] &&
+    /\bPrune=false\b/.test(annotations[ARGO_SYNC_OPTIONS] ?? '')
+  );
 }
 
 function changesOf(before: Baseline, after: Revision): Change[] {

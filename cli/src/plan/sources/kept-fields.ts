@@ -1,4 +1,6 @@
+import { parseJson } from '@quorum-operator/common/base/json.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
+import { LAST_APPLIED } from '@quorum-operator/operator/controllers/hsm-signer/policy-default.ts';
 import { managersOf } from '@quorum-operator/operator/runtime/managed-fields.ts';
 import { isMapping } from '../../manifests/problem.ts';
 
@@ -10,11 +12,16 @@ export function withKeptFields(content: Record<string, unknown>, stored: KubeObj
   if (!stored || !isMapping(content.metadata)) return content;
   const managers = managersOf(stored).filter(({ subresource }) => !subresource);
   const byHand = managers.filter(({ manager = '' }) => EDITS_BY_HAND.test(manager));
-  return byHand.reduce((merged, { fieldsV1 }) => keep(merged, stored, fieldsV1), content as unknown) as object;
+  const applied = parseJson(stored.metadata.annotations?.[LAST_APPLIED] ?? '');
+  return byHand.reduce((merged, { fieldsV1 }) => keep(merged, stored, fieldsV1, applied), content as unknown) as object;
 }
 
-/** @param owned a field set of `managedFields`, whose keys begin with `f:` for a field and `k:` for a list entry */
-function keep(content: unknown, stored: unknown, owned: unknown): unknown {
+/**
+ * @param owned a field set of `managedFields`, whose keys begin with `f:` for a field and `k:` for a list entry
+ * @param applied the value of the last client-side apply, which removes what it had and replaces whole lists
+ */
+function keep(content: unknown, stored: unknown, owned: unknown, applied?: unknown): unknown {
+  if (applied !== undefined && (content === undefined || Array.isArray(applied))) return content;
   const keys = Object.keys(Object(owned)).filter((key) => key !== '.');
   const child = (key: string): unknown => (owned as Record<string, unknown>)[key];
   if (keys.length === 0 || stored === undefined) return content ?? stored;
@@ -32,7 +39,7 @@ function keep(content: unknown, stored: unknown, owned: unknown): unknown {
   if (!isMapping(stored) || !isMapping(content ?? {})) return content;
   const fields = keys.map((key) => [
     key.slice(2),
-    keep(Object(content)[key.slice(2)], stored[key.slice(2)], child(key)),
+    keep(Object(content)[key.slice(2)], stored[key.slice(2)], child(key), Object(applied)[key.slice(2)]),
   ]);
   return { ...Object(content), ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)) };
 }

@@ -10,7 +10,7 @@ import { CONFIRM_POLICY_DEFAULT, hasConfirmedAllow } from '@quorum-operator/comm
 import type { ReadDeps } from '../../domain/deps.ts';
 import { managersOf } from '../../runtime/managed-fields.ts';
 
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 export const IGNORED_ALLOW = `spec.policyDefault: Allow is ignored, because it may be the CRD's former default. Remove the field, or to open unnamed accounts to every user, add the annotation ${CONFIRM_POLICY_DEFAULT}=Allow.`;
 
