@@ -1733,6 +1733,9 @@ spec:
                 suspend:
                   description: Suspends reconciliation while true. Nothing is deleted.
                   type: boolean
+                hibernate:
+                  description: Stops all pods of the consortium in this cluster while true. Keys and volumes are kept. It is refused if validators in other clusters would lose their quorum. In Production, it requires annotation quorum-operator.io/confirm-hibernation with the Consortium's name.
+                  type: boolean
               x-kubernetes-validations:
                 - rule: "!has(self.transitions) || self.transitions.filter(t, has(t.algorithm)).size() <= (self.consensus.algorithm == 'IBFT' ? 1 : 0)"
                   message: "transitions[].algorithm switches an IBFT network to QBFT: set it in at most one entry, and only if consensus.algorithm is IBFT"
@@ -2338,6 +2341,29 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 160
+                hibernation:
+                  description: Present from the start of a hibernation until the network wakes.
+                  type: object
+                  required:
+                    - phase
+                    - since
+                  properties:
+                    phase:
+                      description: Stopping while pods remain, and then Stopped.
+                      type: string
+                      enum:
+                        - Stopping
+                        - Stopped
+                    since:
+                      description: Time at which the hibernation began, RFC 3339.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    waitingFor:
+                      description: The pods and Jobs that must end before the next ones are stopped.
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
                 certificates:
                   description: The certificates that this resource depends on.
                   type: array

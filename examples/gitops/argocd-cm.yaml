@@ -41,6 +41,7 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
+    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -78,6 +79,7 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
+    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -115,6 +117,7 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
+    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -152,6 +155,7 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
+    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -189,6 +193,7 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
+    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end

@@ -12,6 +12,7 @@ import { backupMetrics } from './controllers/backup/metrics.ts';
 import { checklistController } from './controllers/checklist/controller.ts';
 import { consortiumController } from './controllers/consortium/controller.ts';
 import { RemoteValidatorVotes, validatorsController } from './controllers/consortium/voting/controller.ts';
+import { hibernationController } from './controllers/hibernation/controller.ts';
 import { hsmSignerController } from './controllers/hsm-signer/controller.ts';
 import { issuersControllers } from './controllers/issuers/controller.ts';
 import { protectionController } from './controllers/protection/controller.ts';
@@ -121,6 +122,7 @@ async function main(): Promise<void> {
     quorumNodeController(deps, lock, removals, paired),
     ...issuersControllers(deps),
     recoveryController(deps, lock),
+    hibernationController(deps, lock),
     quorumBackupController(deps),
     checklistController(deps),
     protectionController(deps),

@@ -3,7 +3,7 @@ groups:
   - name: quorum-consensus
     rules:
       - alert: QuorumChainStalled
-        expr: (time() - max by (consortium) (quorum_node_block_timestamp_seconds) > 60) unless on (consortium) (time() - max by (consortium) (quorum_node_block_timestamp_seconds) < 5 * max by (consortium) (quorum_consortium_request_timeout_seconds)) unless on (consortium) (time() - max by (consortium) (quorum_node_block_timestamp_seconds) < max by (consortium) (quorum_consortium_fresh_block_seconds)) unless on (consortium) (delta(quorum_node_block_timestamp_seconds[1m]) > 120 and topk by (consortium) (1, quorum_node_block_timestamp_seconds))
+        expr: ((time() - max by (consortium) (quorum_node_block_timestamp_seconds) > 60) unless on (consortium) (time() - max by (consortium) (quorum_node_block_timestamp_seconds) < 5 * max by (consortium) (quorum_consortium_request_timeout_seconds)) unless on (consortium) (time() - max by (consortium) (quorum_node_block_timestamp_seconds) < max by (consortium) (quorum_consortium_fresh_block_seconds)) unless on (consortium) (delta(quorum_node_block_timestamp_seconds[1m]) > 120 and topk by (consortium) (1, quorum_node_block_timestamp_seconds))) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 15s
         labels:
           severity: critical
@@ -12,7 +12,7 @@ groups:
           description: No node of the consortium has a recent block. The threshold is the longest of one minute, five request timeouts, and the time that the chain’s settings allow for a block when idle. With the recommended settings, one failed validator delays blocks only by seconds. A stall therefore means that fewer validators than the quorum ⌈2n/3⌉ are sealing, or that they cannot reach each other. If all validators run elsewhere, the nodes may instead have lost their peers.
           runbook_url: docs/runbooks/alerts/QuorumChainStalled.md
       - alert: QuorumRoundChangesRising
-        expr: max by (consortium) (rate(quorum_ledger_round_changes_total[2m]) * 60 unless on (consortium, organization, node) rate(quorum_ledger_block_seconds_sum[5m]) > 2) > 1
+        expr: (max by (consortium) (rate(quorum_ledger_round_changes_total[2m]) * 60 unless on (consortium, organization, node) rate(quorum_ledger_block_seconds_sum[5m]) > 2) > 1) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 1m
         labels:
           severity: warning
@@ -21,7 +21,7 @@ groups:
           description: Consensus has more than one round change per minute. Each one delays a block by a request timeout. A validator is down or slow, or messages between validators are being lost.
           runbook_url: docs/runbooks/alerts/QuorumRoundChangesRising.md
       - alert: QuorumProposerMissesTurns
-        expr: max by (consortium, validator, member) (increase(quorum_ledger_missed_turns_total[5m]) unless on (consortium, organization, node) rate(quorum_ledger_block_seconds_sum[5m]) > 2) > 2
+        expr: (max by (consortium, validator, member) (increase(quorum_ledger_missed_turns_total[5m]) unless on (consortium, organization, node) rate(quorum_ledger_block_seconds_sum[5m]) > 2) > 2) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -29,7 +29,7 @@ groups:
           description: A validator missed more than two turns to propose a block in five minutes. Other validators proposed those blocks in later rounds.
           runbook_url: docs/runbooks/alerts/QuorumProposerMissesTurns.md
       - alert: QuorumValidatorSetDiffers
-        expr: max by (consortium, validator, member, difference) (quorum_ledger_validator_difference) == 1
+        expr: (max by (consortium, validator, member, difference) (quorum_ledger_validator_difference) == 1) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: critical
@@ -38,7 +38,7 @@ groups:
           description: The validator set on the chain differs from the set that the Consortium declares. An `undeclared` validator is only on the chain, and a `missing` validator is only in the Consortium. A difference is expected while a vote is in progress.
           runbook_url: docs/runbooks/alerts/QuorumValidatorSetDiffers.md
       - alert: QuorumSealingAtQuorum
-        expr: (min by (consortium) (quorum_ledger_sealing_validators > 1 unless delta(quorum_ledger_block_timestamp_seconds[1m]) > 120) <= max by (consortium) (quorum_ledger_quorum_validators)) and max by (consortium) (quorum_ledger_validators) > max by (consortium) (quorum_ledger_quorum_validators)
+        expr: ((min by (consortium) (quorum_ledger_sealing_validators > 1 unless delta(quorum_ledger_block_timestamp_seconds[1m]) > 120) <= max by (consortium) (quorum_ledger_quorum_validators)) and max by (consortium) (quorum_ledger_validators) > max by (consortium) (quorum_ledger_quorum_validators)) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 15s
         labels:
           severity: critical
@@ -47,7 +47,7 @@ groups:
           description: The number of sealing validators is at or below the quorum ⌈2n/3⌉. A validator counts as sealing if it proposed a block in its last three turns. The chain halts if another one fails.
           runbook_url: docs/runbooks/alerts/QuorumSealingAtQuorum.md
       - alert: QuorumTransitionLacking
-        expr: max by (consortium, reason) (quorum_condition{kind="Consortium",type="TransitionReady",reason=~"TransitionImminent|TransitionMissed"}) == 0
+        expr: (max by (consortium, reason) (quorum_condition{kind="Consortium",type="TransitionReady",reason=~"TransitionImminent|TransitionMissed"}) == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -55,7 +55,7 @@ groups:
           description: Some nodes are not configured with a transition, which changes the chain’s settings at a given block. That block has passed, or is due before a rollout can finish. The chain halts at that block unless a quorum of validators has the transition.
           runbook_url: docs/runbooks/alerts/QuorumTransitionLacking.md
       - alert: QuorumReorganization
-        expr: max by (consortium, organization, node) (chain_reorg_executes) > 0 unless max by (consortium, organization, node) (chain_reorg_executes offset 10m) > 0 and on () count(up offset 10m) > 0 or max by (consortium, organization, node) (increase(chain_reorg_executes[10m])) > 0 or max by (consortium, organization, node) (increase(quorum_ledger_reorganizations_total[10m])) > 0
+        expr: (max by (consortium, organization, node) (chain_reorg_executes) > 0 unless max by (consortium, organization, node) (chain_reorg_executes offset 10m) > 0 and on () count(up offset 10m) > 0 or max by (consortium, organization, node) (increase(chain_reorg_executes[10m])) > 0 or max by (consortium, organization, node) (increase(quorum_ledger_reorganizations_total[10m])) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -65,7 +65,7 @@ groups:
   - name: quorum-network
     rules:
       - alert: QuorumPeerLost
-        expr: quorum_node_peer_connected == 0
+        expr: (quorum_node_peer_connected == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -74,7 +74,7 @@ groups:
           description: A node has had no connection to a peer in the member directory for five minutes.
           runbook_url: docs/runbooks/alerts/QuorumPeerLost.md
       - alert: QuorumPeerUnknown
-        expr: quorum_node_unknown_peers > 0
+        expr: (quorum_node_unknown_peers > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 1m
         labels:
           severity: critical
@@ -83,7 +83,7 @@ groups:
           description: A node is connected to a peer that the Consortium does not list. Nodes accept only peers whose public keys are on their allowlist. Either a member has just left, or the allowlist was edited manually.
           runbook_url: docs/runbooks/alerts/QuorumPeerUnknown.md
       - alert: QuorumNodeBehind
-        expr: max by (consortium) (quorum_node_block) - on (consortium) group_right () quorum_node_block > 10
+        expr: (max by (consortium) (quorum_node_block) - on (consortium) group_right () quorum_node_block > 10) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 2m
         labels:
           severity: warning
@@ -92,7 +92,7 @@ groups:
           description: A node is more than 10 blocks behind the highest node of the consortium.
           runbook_url: docs/runbooks/alerts/QuorumNodeBehind.md
       - alert: QuorumNodeDown
-        expr: quorum_door_node_up == 0
+        expr: (quorum_door_node_up == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 2m
         labels:
           severity: critical
@@ -101,7 +101,7 @@ groups:
           description: geth has not responded to the gateway in its pod for two minutes.
           runbook_url: docs/runbooks/alerts/QuorumNodeDown.md
       - alert: QuorumNodeStoppedUngracefully
-        expr: max without (instance, pod) (time() - quorum_container_failed_timestamp_seconds{container=~"geth|tessera"} < 900)
+        expr: (max without (instance, pod) (time() - quorum_container_failed_timestamp_seconds{container=~"geth|tessera"} < 900)) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -111,7 +111,7 @@ groups:
   - name: quorum-privacy
     rules:
       - alert: QuorumPrivateTransactionsFail
-        expr: sum by (consortium, organization, node) (increase(quorum_door_requests_total{method=~"eth_sendRawPrivateTransaction|door_storePayload|door_holdsPayload",result=~"error|unavailable"}[5m])) > 3
+        expr: (sum by (consortium, organization, node) (increase(quorum_door_requests_total{method=~"eth_sendRawPrivateTransaction|door_storePayload|door_holdsPayload",result=~"error|unavailable"}[5m])) > 3) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -119,7 +119,7 @@ groups:
           description: The gateway could not store payloads in Tessera, or the node rejected private transactions.
           runbook_url: docs/runbooks/alerts/QuorumPrivateTransactionsFail.md
       - alert: QuorumTesseraDown
-        expr: quorum_tessera_up == 0
+        expr: (quorum_tessera_up == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 30s
         labels:
           severity: critical
@@ -128,7 +128,7 @@ groups:
           description: Tessera is down. A geth that uses it exits with code 112 within seconds of the next block that contains a private transaction.
           runbook_url: docs/runbooks/alerts/QuorumTesseraDown.md
       - alert: QuorumTesseraPeerDown
-        expr: quorum_tessera_peer_up == 0
+        expr: (quorum_tessera_peer_up == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 2m
         labels:
           severity: warning
@@ -139,7 +139,7 @@ groups:
   - name: quorum-signer
     rules:
       - alert: QuorumHsmLoginFails
-        expr: quorum_signer_hsm_login_failing == 1
+        expr: (quorum_signer_hsm_login_failing == 1) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 30s
         labels:
           severity: critical
@@ -148,7 +148,7 @@ groups:
           description: A gateway cannot log in to the HSM, so it cannot sign. The PIN is wrong or locked, the token was not found, or the PKCS#11 module failed to load. The gateway does not retry a wrong PIN, to avoid locking it.
           runbook_url: docs/runbooks/alerts/QuorumHsmLoginFails.md
       - alert: QuorumHsmSlow
-        expr: histogram_quantile(0.95, sum by (consortium, organization, node, le) (rate(quorum_signer_signature_seconds_bucket[5m]))) > 0.5
+        expr: (histogram_quantile(0.95, sum by (consortium, organization, node, le) (rate(quorum_signer_signature_seconds_bucket[5m]))) > 0.5) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 2m
         labels:
           severity: warning
@@ -157,7 +157,7 @@ groups:
           description: The 95th percentile of signing latency is above 500 ms. The HSM is slow, or it receives more requests than its sessions can handle.
           runbook_url: docs/runbooks/alerts/QuorumHsmSlow.md
       - alert: QuorumNonceGap
-        expr: max by (consortium, organization, account) (quorum_signer_oldest_open_seconds) > 180 and max by (consortium, organization, account) (quorum_signer_nonce_gap) > 0
+        expr: (max by (consortium, organization, account) (quorum_signer_oldest_open_seconds) > 180 and max by (consortium, organization, account) (quorum_signer_nonce_gap) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 30s
         labels:
           severity: critical
@@ -166,7 +166,7 @@ groups:
           description: A transaction has a nonce but has not been mined for more than three minutes. It blocks all later transactions of the account. If `quorum_signer_stranded` is 1, validators have dropped the transaction or refuse its gas price.
           runbook_url: docs/runbooks/alerts/QuorumNonceGap.md
       - alert: QuorumSignerRefusalsSurge
-        expr: sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) + (sum by (consortium, organization, node) (increase(quorum_signer_policy_refusals_total[5m])) or sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) * 0) > 50
+        expr: (sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) + (sum by (consortium, organization, node) (increase(quorum_signer_policy_refusals_total[5m])) or sum by (consortium, organization, node) (increase(quorum_door_requests_total{result="denied"}[5m])) * 0) > 50) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -174,7 +174,7 @@ groups:
           description: A gateway denied more than 50 requests in five minutes because of a missing scope or a policy violation. A client is misconfigured, or someone is attempting unauthorized access.
           runbook_url: docs/runbooks/alerts/QuorumSignerRefusalsSurge.md
       - alert: QuorumAuditChainBroken
-        expr: quorum_signer_audit_faults > 0 or (max_over_time(quorum_signer_audit_faults[1d]) > 0 unless on (consortium, organization) quorum_signer_audit_verified_timestamp_seconds)
+        expr: (quorum_signer_audit_faults > 0 or (max_over_time(quorum_signer_audit_faults[1d]) > 0 unless on (consortium, organization) quorum_signer_audit_verified_timestamp_seconds)) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -182,7 +182,7 @@ groups:
           description: Audit log entries or checkpoints were modified, deleted or reordered in the database. If all gateways restart, the alert keeps firing until one of them has verified the whole log again, for at most one day.
           runbook_url: docs/runbooks/alerts/QuorumAuditChainBroken.md
       - alert: QuorumAuditNotCheckpointed
-        expr: time() - max by (consortium, organization) (quorum_signer_audit_last_checkpoint_timestamp_seconds > 0) > 900 and sum by (consortium, organization) (increase(quorum_signer_audit_entries_total{kind!~"self-test|checkpoint"}[15m])) > 0
+        expr: (time() - max by (consortium, organization) (quorum_signer_audit_last_checkpoint_timestamp_seconds > 0) > 900 and sum by (consortium, organization) (increase(quorum_signer_audit_entries_total{kind!~"self-test|checkpoint"}[15m])) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -191,7 +191,7 @@ groups:
           description: The audit log has new entries but has had no checkpoint for more than 15 minutes. No HSM signature protects those entries yet.
           runbook_url: docs/runbooks/alerts/QuorumAuditNotCheckpointed.md
       - alert: QuorumAccountFrozen
-        expr: max by (consortium, organization, account) (quorum_signer_account_frozen) == 1
+        expr: (max by (consortium, organization, account) (quorum_signer_account_frozen) == 1) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -199,7 +199,7 @@ groups:
           description: An administrator has frozen the account. It signs nothing for users until it is unfrozen.
           runbook_url: docs/runbooks/alerts/QuorumAccountFrozen.md
       - alert: QuorumChangesPending
-        expr: max by (consortium, organization) (quorum_signer_changes_waiting) > 0
+        expr: (max by (consortium, organization) (quorum_signer_changes_waiting) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -208,7 +208,7 @@ groups:
           description: A change has no effect until the administrator quorum confirms it.
           runbook_url: docs/runbooks/alerts/QuorumChangesPending.md
       - alert: QuorumDatabaseNotAccepted
-        expr: min by (consortium, organization) (quorum_signer_database_accepted) == 0
+        expr: (min by (consortium, organization) (quorum_signer_database_accepted) == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -216,7 +216,7 @@ groups:
           description: Nothing is signed until the administrator quorum accepts the database.
           runbook_url: docs/runbooks/alerts/QuorumDatabaseNotAccepted.md
       - alert: QuorumRecoveryRequested
-        expr: max by (consortium, organization) (quorum_signer_recoveries_waiting) > 0
+        expr: (max by (consortium, organization) (quorum_signer_recoveries_waiting) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -224,7 +224,7 @@ groups:
           description: One person can take over the signer unless an administrator vetoes it.
           runbook_url: docs/runbooks/alerts/QuorumRecoveryRequested.md
       - alert: QuorumApprovalExpiring
-        expr: max by (consortium, organization, account) (quorum_signer_approvals_expiring) > 0
+        expr: (max by (consortium, organization, account) (quorum_signer_approvals_expiring) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -232,7 +232,7 @@ groups:
           description: A payment has waited for approval for half of its lifetime. It will not be paid unless it is approved and signed before it expires.
           runbook_url: docs/runbooks/alerts/QuorumApprovalExpiring.md
       - alert: QuorumApprovalExpired
-        expr: max by (consortium, organization, account) (quorum_signer_approvals_recently_expired) > 0
+        expr: (max by (consortium, organization, account) (quorum_signer_approvals_recently_expired) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -240,7 +240,7 @@ groups:
           description: An approval request expired unsigned in the last hour. Restoring the signer’s database also expires all pending requests.
           runbook_url: docs/runbooks/alerts/QuorumApprovalExpired.md
       - alert: QuorumApprovedFileStopped
-        expr: max by (consortium, organization, account) (quorum_signer_approved_files_stopped) > 0
+        expr: (max by (consortium, organization, account) (quorum_signer_approved_files_stopped) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -249,7 +249,7 @@ groups:
           description: An approved payment file has unpaid rows, and no gateway is paying it. Its approvers may believe that it is paid.
           runbook_url: docs/runbooks/alerts/QuorumApprovedFileStopped.md
       - alert: QuorumUnrecordedDebit
-        expr: max by (consortium, organization, account, token) (quorum_signer_recent_unrecorded_debits) > 0
+        expr: (max by (consortium, organization, account, token) (quorum_signer_recent_unrecorded_debits) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -257,7 +257,7 @@ groups:
           description: Funds left an account, and neither a transaction nor an authorization of the signer covers them. The alert lasts until an administrator acknowledges each debit, or for a day after the last was found. After an upgrade, or for a new key or token, the debit can be up to 30 days old.
           runbook_url: docs/runbooks/alerts/QuorumUnrecordedDebit.md
       - alert: QuorumUnexplainedDebit
-        expr: max by (consortium, organization, account, token) (quorum_signer_recent_unexplained_debits) > 0
+        expr: (max by (consortium, organization, account, token) (quorum_signer_recent_unexplained_debits) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -265,7 +265,7 @@ groups:
           description: An account’s balance on the chain is lower than its transfers explain. The statement has an `UNEXPLAINED` row. The alert lasts for a day, or until an administrator [acknowledges](../../commands.md#acknowledge) the row.
           runbook_url: docs/runbooks/alerts/QuorumUnexplainedDebit.md
       - alert: QuorumStatementLagging
-        expr: max by (consortium, organization) (quorum_signer_statement_lag_seconds) > 300
+        expr: (max by (consortium, organization) (quorum_signer_statement_lag_seconds) > 300) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: critical
@@ -274,7 +274,7 @@ groups:
           description: A statement has not reached the newest block for ten minutes. Until it catches up, received funds have no events, and unrecorded debits fire no alert. Signing continues.
           runbook_url: docs/runbooks/alerts/QuorumStatementLagging.md
       - alert: QuorumStatementsNearlyFull
-        expr: max by (consortium, organization) (quorum_signer_statement_size_ratio) > 0.8
+        expr: (max by (consortium, organization) (quorum_signer_statement_size_ratio) > 0.8) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -283,7 +283,7 @@ groups:
           description: At 90%, history is no longer read. At 100%, other senders’ transfers can be [combined](../../limits.md#statements-and-events), and lose their payer and reference for good. Debits are still watched.
           runbook_url: docs/runbooks/alerts/QuorumStatementsNearlyFull.md
       - alert: QuorumDatabaseDown
-        expr: quorum_signer_database_up == 0
+        expr: (quorum_signer_database_up == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 1m
         labels:
           severity: critical
@@ -294,7 +294,7 @@ groups:
   - name: quorum-operator
     rules:
       - alert: QuorumOperatorDown
-        expr: max by (name) (max_over_time(leader_election_master_status{name="quorum-operator"}[7d:10m])) unless max by (name) (leader_election_master_status{name="quorum-operator"}) == 1
+        expr: (max by (name) (max_over_time(leader_election_master_status{name="quorum-operator"}[7d:10m])) unless max by (name) (leader_election_master_status{name="quorum-operator"}) == 1) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: critical
@@ -303,7 +303,7 @@ groups:
           description: No operator replica has been the leader for five minutes, or Prometheus cannot scrape the leader. Nodes keep running without the operator, but backups do not start, certificates are not renewed and a halted chain is not restarted. Alerts for backups, certificates, attestations, controls and transitions cannot fire, because they use the operator’s metrics.
           runbook_url: docs/runbooks/alerts/QuorumOperatorDown.md
       - alert: QuorumCertificateEnds
-        expr: max without (instance, pod) (quorum_certificate_not_after_seconds - time() < 7 * 86400)
+        expr: (max without (instance, pod) (quorum_certificate_not_after_seconds - time() < 7 * 86400)) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -311,7 +311,7 @@ groups:
           description: A certificate expires in less than seven days. The operator normally renews a certificate after 60% of its lifetime.
           runbook_url: docs/runbooks/alerts/QuorumCertificateEnds.md
       - alert: QuorumIssuerKeysNotFetched
-        expr: max by (kind, namespace, name) (quorum_condition{type="IssuerKeysReady"}) == 0
+        expr: (max by (kind, namespace, name) (quorum_condition{type="IssuerKeysReady"}) == 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -320,7 +320,7 @@ groups:
           description: The operator cannot fetch the keys (JWKS) of a token issuer. Gateways keep using the last fetched keys, if any. If the issuer starts signing with a new key, its users are locked out.
           runbook_url: docs/runbooks/alerts/QuorumIssuerKeysNotFetched.md
       - alert: QuorumAttestationEnds
-        expr: max without (instance, pod) (quorum_attestation_not_after_seconds - time() < 30 * 86400)
+        expr: (max without (instance, pod) (quorum_attestation_not_after_seconds - time() < 30 * 86400)) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -328,7 +328,7 @@ groups:
           description: An attestation expires in less than 30 days. It covers a control that the operator cannot check itself. The control fails when the attestation expires.
           runbook_url: docs/runbooks/alerts/QuorumAttestationEnds.md
       - alert: QuorumBackupTooOld
-        expr: max without (instance, pod) (time() - quorum_backup_last_success_timestamp_seconds > 26 * 3600 and (quorum_backup_failing == 1 or quorum_backup_next_timestamp_seconds < time() - 7200 or (quorum_backup_last_success_timestamp_seconds > 0 and time() - quorum_backup_last_success_timestamp_seconds > 8 * 86400 and quorum_backup_next_timestamp_seconds > 0)))
+        expr: (max without (instance, pod) (time() - quorum_backup_last_success_timestamp_seconds > 26 * 3600 and (quorum_backup_failing == 1 or quorum_backup_next_timestamp_seconds < time() - 7200 or (quorum_backup_last_success_timestamp_seconds > 0 and time() - quorum_backup_last_success_timestamp_seconds > 8 * 86400 and quorum_backup_next_timestamp_seconds > 0)))) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -336,7 +336,7 @@ groups:
           description: No backup has succeeded for more than 26 hours, and the last attempt failed or a backup is overdue. A scheduled backup also triggers the alert when its last success is more than eight days old. If restore tests are enabled, a backup counts only after it passes the test.
           runbook_url: docs/runbooks/alerts/QuorumBackupTooOld.md
       - alert: QuorumLogExportTooOld
-        expr: time() - max by (namespace, cronjob) (kube_cronjob_status_last_successful_time{cronjob="quorum-log-export"}) > 26 * 3600
+        expr: (time() - max by (namespace, cronjob) (kube_cronjob_status_last_successful_time{cronjob="quorum-log-export"}) > 26 * 3600) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: warning
         annotations:
@@ -344,7 +344,7 @@ groups:
           description: Logs have not been exported to the backup destination for more than 26 hours. This alert requires kube-state-metrics.
           runbook_url: docs/runbooks/alerts/QuorumLogExportTooOld.md
       - alert: QuorumControlFails
-        expr: max by (consortium, control, scope) (quorum_control_verdict{verdict="Fail"}) == 1 and max by (consortium, control, scope) (max_over_time(quorum_control_verdict{verdict=~"Pass|Attested"}[1d:10m])) == 1 unless on (consortium, control, scope) quorum_control_unmet{result=~"Unknown|NotRequired"}
+        expr: (max by (consortium, control, scope) (quorum_control_verdict{verdict="Fail"}) == 1 and max by (consortium, control, scope) (max_over_time(quorum_control_verdict{verdict=~"Pass|Attested"}[1d:10m])) == 1 unless on (consortium, control, scope) quorum_control_unmet{result=~"Unknown|NotRequired"}) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 1m
         labels:
           severity: warning
@@ -353,7 +353,7 @@ groups:
           description: A security checklist control that was `Pass` or `Attested` within the last day is now violated. Controls that are unknown, or not required in Development, do not fire this alert.
           runbook_url: docs/runbooks/alerts/QuorumControlFails.md
       - alert: QuorumControlsUnknown
-        expr: max by (consortium, cause) (quorum_checklist_hidden_controls) > 0
+        expr: (max by (consortium, cause) (quorum_checklist_hidden_controls) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -364,7 +364,7 @@ groups:
   - name: quorum-ledger
     rules:
       - alert: QuorumLedgerNotObserved
-        expr: sum by (consortium, organization) (quorum_ledger_leader) == 0 or max by (consortium, organization) (quorum_ledger_lag_blocks) > 100
+        expr: (sum by (consortium, organization) (quorum_ledger_leader) == 0 or max by (consortium, organization) (quorum_ledger_lag_blocks) > 100) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 2m
         labels:
           severity: warning
@@ -373,7 +373,7 @@ groups:
           description: No gateway of the organization is observing the ledger, or the observer is more than 100 blocks behind. No blocks are lost, because the observer processes them when it catches up.
           runbook_url: docs/runbooks/alerts/QuorumLedgerNotObserved.md
       - alert: QuorumLedgerPaused
-        expr: max by (consortium, organization) (quorum_ledger_paused) > 0
+        expr: (max by (consortium, organization) (quorum_ledger_paused) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: warning
@@ -382,7 +382,7 @@ groups:
           description: The ledger stops reading older blocks at 90% of its size limit, and stops storing new blocks at 100%. Signing, block logs and metrics continue. Queries list the missing blocks, which are read when there is room.
           runbook_url: docs/runbooks/alerts/QuorumLedgerPaused.md
       - alert: QuorumLedgerRefusesBlocks
-        expr: sum by (consortium, organization, node, reason) (increase(quorum_ledger_refused_total[5m])) > 0
+        expr: (sum by (consortium, organization, node, reason) (increase(quorum_ledger_refused_total[5m])) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         labels:
           severity: critical
         annotations:
@@ -392,7 +392,7 @@ groups:
   - name: quorum-storage
     rules:
       - alert: QuorumVolumeFillsUp
-        expr: clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (deriv(max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_used_bytes)[3d:10m]) > 0) / 86400 < 30 and clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (deriv(max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_used_bytes)[1d:10m]) > 0) / 86400 < 30 and on (namespace, persistentvolumeclaim) max_over_time(kubelet_volume_stats_used_bytes[6h] offset 2d)
+        expr: (clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (deriv(max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_used_bytes)[3d:10m]) > 0) / 86400 < 30 and clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (deriv(max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_used_bytes)[1d:10m]) > 0) / 86400 < 30 and on (namespace, persistentvolumeclaim) max_over_time(kubelet_volume_stats_used_bytes[6h] offset 2d)) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 1h
         labels:
           severity: warning
@@ -401,7 +401,7 @@ groups:
           description: "A volume with chain data or a database will be full in less than 30 days. The forecast uses the growth of the last three days, and needs two days of history. geth shuts down when 512 MiB are left, so that space does not count as free. All nodes store the same chain: validators with equal volumes stop together, which halts the network."
           runbook_url: docs/runbooks/alerts/QuorumVolumeFillsUp.md
       - alert: QuorumVolumeAlmostFull
-        expr: clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_used_bytes[15m])) + max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m]))) < 0.03 or (clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_used_bytes[15m])) + max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m]))) < 0.15 and clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (deriv(max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_used_bytes)[6h:10m]) > 0) / 86400 < 3)
+        expr: (clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_used_bytes[15m])) + max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m]))) < 0.03 or (clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_used_bytes[15m])) + max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m]))) < 0.15 and clamp_min(max by (namespace, persistentvolumeclaim) (last_over_time(kubelet_volume_stats_available_bytes[15m])) - on (namespace, persistentvolumeclaim) group_left (consortium, organization) max by (consortium, organization, namespace, persistentvolumeclaim) (last_over_time(quorum_volume_reserved_bytes[15m])), 0) / on (namespace, persistentvolumeclaim) group_left () (deriv(max by (namespace, persistentvolumeclaim) (kubelet_volume_stats_used_bytes)[6h:10m]) > 0) / 86400 < 3)) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])
         for: 5m
         labels:
           severity: critical

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
 import type { Condition } from '@quorum-operator/common/api/common.ts';
+import { hibernationMessage } from '@quorum-operator/common/api/hibernation.ts';
 import { QUORUMBACKUPS } from '@quorum-operator/common/api/resources.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import { command, type Runnable } from '../base/command-line.ts';
@@ -10,6 +11,7 @@ import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
 import { printableJson, printableLines } from '../base/printable.ts';
 import { oneLine, table } from '../base/table.ts';
 import { readFreshness, renderFreshness, warnIfStale } from '../cluster/freshness.ts';
+import { requireAwake } from '../cluster/hibernation.ts';
 import { allNamespacesOption } from '../cluster/namespaces.ts';
 
 export function renderBackups(backups: readonly QuorumBackup[], namespace?: string): string {
@@ -51,6 +53,7 @@ async function request(client: KubeClient, namespace: string, name: string): Pro
   const change = { metadata: { annotations: { [REQUEST_ANNOTATION]: requestedAt } } };
   const patched = await client.patch(QUORUMBACKUPS, { namespace, name }, change, { fieldManager: 'kubectl-quorum' });
   await warnIfStale(client, [patched]);
+  if (hibernationMessage(patched)) console.error('The network is hibernated. The backup starts when it wakes.');
   return requestedAt;
 }
 
@@ -66,6 +69,7 @@ async function waitForBackup(
     const found = await client.get(QUORUMBACKUPS, key);
     if (!found) throw new Error(`QuorumBackup ${key.namespace}/${key.name} does not exist`);
     if (found.status?.requestHandled === requestedAt && !found.status.running) return found;
+    requireAwake(found);
     if (performance.now() > end)
       throw new Error(
         `the backup has not finished after ${seconds} s: ${ready(found)?.message ?? 'the operator has not reported a status'}`,

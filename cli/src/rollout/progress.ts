@@ -81,6 +81,8 @@ function phaseOf(consortium: Consortium, node: QuorumNode): Pick<NodeProgress, '
   const ready = conditionOf(node, 'Ready');
   const why = ready && ready.status !== 'True' ? `${ready.reason}: ${ready.message}` : '';
   if (node.spec.suspend) return { phase: 'Suspended', message: 'spec.suspend is true, so the node is not updated.' };
+  if (consortium.status?.hibernation)
+    return { phase: 'Suspended', message: 'The Consortium is hibernated, so the node is updated after it wakes.' };
   if (isOutdated(node) || isOutdated(consortium) || predatesConsortium(node, consortium))
     return { phase: 'Unknown', message: 'The operator has not observed the latest spec.' };
   if (phase === 'Failed' || phase === 'RolledBack') return { phase, message: why || message };

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { requireAwake } from '../cluster/hibernation.ts';
 import { type Outcome, outcomeOf, type RolloutState } from './report.ts';
 
 const POLL_MS = 2_000;
@@ -18,6 +19,7 @@ export async function watchRollout(
   for (let before: Outcome | undefined; ; await sleep(pollMs)) {
     const state = await read();
     show(state);
+    requireAwake(...state.consortiums.filter(({ spec }) => spec.hibernate));
     const outcome = outcomeOf(state);
     const isOver = outcome === 'complete' || outcome === 'broken';
     if (isOver && outcome === before) return outcome;

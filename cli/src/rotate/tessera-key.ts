@@ -13,6 +13,7 @@ import { clusterOptions, outputOption, withCluster } from '../base/options.ts';
 import { printableJson } from '../base/printable.ts';
 import { table } from '../base/table.ts';
 import { warnIfStale } from '../cluster/freshness.ts';
+import { requireAwake } from '../cluster/hibernation.ts';
 
 type Keys = NonNullable<NonNullable<TesseraNode['status']>['keys']>;
 
@@ -58,6 +59,7 @@ async function waitFor(
   const deadline = performance.now() + seconds * 1000;
   for (;;) {
     const { metadata, status } = await read(client, key);
+    requireAwake({ status });
     const ready = status?.conditions?.find(({ type }) => type === 'Ready');
     const added = newKeys(before, status?.keys ?? []);
     const observed = ready?.observedGeneration === metadata.generation;

@@ -122,3 +122,10 @@ test('prefers a gateway that can sign to an outdated one', () => {
   };
   expect([first([]), first([pods[1]!.metadata.name])]).toEqual([pods[1], pods[0]]);
 });
+
+test('names the hibernation instead of the missing gateway', () => {
+  const conditions = [
+    { type: 'Ready', status: 'True', reason: 'Hibernated', message: 'Consortium demo is hibernated' },
+  ];
+  expect(() => routes([{ ...signer, status: { conditions } }], {})).toThrow('Consortium demo is hibernated');
+});

@@ -5,6 +5,7 @@ import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { reportsRejection } from '@quorum-operator/common/api/standing.ts';
 import { labels } from '@quorum-operator/common/base/names.ts';
 import type { Pod } from '@quorum-operator/common/kube/manifests.ts';
+import { requireAwake } from '../cluster/hibernation.ts';
 
 export interface Organization {
   readonly namespace: string;
@@ -79,6 +80,7 @@ function gatewaysOf({ signers, nodes, pods }: Organization): Gateway[] {
 /** @throws Error when there is no such resource, the choice is ambiguous, or no gateway is ready */
 export function chooseTarget(organization: Organization, request: TargetRequest): Target {
   const { namespace } = organization;
+  requireAwake(...organization.signers, ...organization.nodes);
   const all = gatewaysOf(organization);
   const { kind, name } = identify(organization, request, all);
   const gateways = all.filter((gateway) =>

@@ -10,6 +10,7 @@ import { CONFIGMAPS } from '@quorum-operator/common/kube/resources.ts';
 import { timeoutSeconds } from '../base/durations.ts';
 import { withCluster } from '../base/options.ts';
 import { printable, printableJson } from '../base/printable.ts';
+import { requireAwake } from '../cluster/hibernation.ts';
 import type { Values } from './options.ts';
 
 const POLL_MS = 500;
@@ -24,6 +25,7 @@ export async function check(values: Values, rest: readonly string[]): Promise<nu
   return withCluster(values, async (client) => {
     const signer = await client.get(HSMSIGNERS, { namespace, name });
     if (signer === undefined) throw new Error(`HsmSigner ${namespace}/${name} does not exist`);
+    requireAwake(signer);
     await client.apply(CONFIGMAPS, checkRequest(signer), { fieldManager: 'kubectl-quorum' });
     if (values.output !== 'json') process.stderr.write(`Waiting for Job ${namespace}/${checkNames.job(name)}.\n`);
     const report = await waitForReport(client, namespace, name, seconds);

@@ -4,6 +4,7 @@
  */
 
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { hibernationMessage } from '@quorum-operator/common/api/hibernation.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { isDeclared, isInValidatorSet, validatorCount } from '@quorum-operator/common/api/validator-set.ts';
 import { quorumSize } from '@quorum-operator/common/ethereum/quorum.ts';
@@ -65,6 +66,8 @@ export function renderChain(nodes: readonly QuorumNode[], now: Date, isUpdated: 
       .flatMap(({ status }) => status?.lastBlock ?? [])
       .sort((a, b) => b.number - a.number)[0];
   const [current, stale, unknown] = [newest('current'), newest('stale'), newest('unknown')];
+  if (nodes.some(hibernationMessage))
+    return `Hibernated; ${unknown ? `the last recorded height is ${unknown.number}` : 'no block has been recorded'}`;
   if (current) return `new blocks are arriving; height ${current.number} or more (recorded once a minute)`;
   if (stale) return `no new blocks; the newest is block ${stale.number}, ${age(new Date(stale.time), now)} old`;
   return unknown ? `unknown; the last recorded height is ${unknown.number}` : 'no block has been recorded';
@@ -76,6 +79,8 @@ export function renderSealing(consortium: Consortium, nodes: readonly QuorumNode
   const total = Math.max(validatorCount(consortium), shown.length);
   if (total === 0) return 'run by others; no node has reported the set yet';
   const needed = quorumSize(total);
+  if (status?.hibernation?.phase === 'Stopped')
+    return `none runs in this cluster; the network has ${total} and needs ${needed}`;
   const when = isUpdated ? '' : ' when last checked';
   const source = status?.validatorSet ? '' : ' (from the spec; no node has reported the set yet)';
   const states = shown.map(isSealing);

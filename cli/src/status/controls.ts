@@ -1,19 +1,21 @@
 /** Adds the checklist's findings to a network's problems. */
+
 import type { ChecklistCause } from '@quorum-operator/common/api/checklist-report.ts';
 import { causeKey } from '@quorum-operator/common/api/checklist-results.ts';
 import type { ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
+import { hibernationMessage } from '@quorum-operator/common/api/hibernation.ts';
 import { count, listed } from '../base/table.ts';
 import { countsOfStatus } from '../checklist/summary.ts';
 import { conditionOf, qualifiedName, type Resource } from './conditions.ts';
 import type { Problem } from './problems.ts';
 
-/** Unknown controls are listed under the problem that hides them. A cause without a problem becomes one. */
+/** Unknown controls are listed under the problem that hides them. A cause without a problem becomes one, except hibernation. */
 export function withControls(problems: readonly Problem[], resources: readonly Resource[]): Problem[] {
   const problemOf = ({ object }: ChecklistCause) => {
     const isCause = (resource: Resource) => `${resource.kind}/${qualifiedName(resource)}` === object;
     return problems.find((one) => one.resources.some(isCause)) ?? problems.find((one) => one.affects.some(isCause));
   };
-  const byProblem = Map.groupBy(causesOf(resources), problemOf);
+  const byProblem = Map.groupBy(resources.some(hibernationMessage) ? [] : causesOf(resources), problemOf);
   const hiddenBy = (causes: readonly ChecklistCause[] = []) => [...new Set(causes.flatMap(({ controls }) => controls))];
   return [
     ...problems.map((problem) => ({ ...problem, hides: hiddenBy(byProblem.get(problem)) })),

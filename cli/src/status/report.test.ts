@@ -450,3 +450,21 @@ test('reports a wrong network ID once, at the Consortium', () => {
   set(state, 'bravo-validator', [condition('Ready', 'False', 'RolloutWaiting')]);
   expect(problems(state)?.match(/\w+\.md/g)).toEqual(['NetworkIdMismatch.md']);
 });
+
+test('a hibernated network is healthy, and its unknown controls are no problem', () => {
+  const state = network();
+  const causes = [{ message: 'Consortium demo is hibernated', controls: ['host.dos'] }];
+  const checklist = {
+    passing: 0,
+    failing: 1,
+    unknown: 1,
+    attested: 0,
+    notApplicable: 0,
+    failingIds: ['host.dos'],
+    causes,
+  };
+  for (const { status } of [...state.consortiums, ...membersOf(state)])
+    Object.assign(status!, { checklist, conditions: [condition('Ready', 'True', 'Hibernated', 'It is hibernated.')] });
+  expect(isHealthy(state, now)).toBe(true);
+  expect(renderStatus(state, now)).toMatch(/^Chain: +Hibernated.* 103$/m);
+});

@@ -119,6 +119,17 @@ describe('between resources', () => {
       (named, all) => all.push({ ...named('alpha-tessera'), metadata: named('alpha-member').metadata }),
       'Error NameConflict metadata.name',
     ],
+    [
+      'a hibernation that halts the validator of another cluster',
+      (named) => {
+        const { spec } = named('demo');
+        const enode = `enode://${'ab'.repeat(64)}@192.0.2.1:30303`;
+        spec.hibernate = true;
+        spec.organizations.push({ name: 'echo', hosted: false, remote: { cidrs: ['192.0.2.0/24'] } });
+        spec.validators.push({ organization: 'echo', address: `0x${'ab'.repeat(20)}`, enode });
+      },
+      'Error HibernationRefused spec.hibernate',
+    ],
     ['discovery', (named) => (named('demo').spec.discovery = 'Enabled'), 'Error DiscoveryUnsupported spec.discovery'],
     [
       'an embedded database at two nodes',

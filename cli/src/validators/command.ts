@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { HIBERNATED, hibernationMessage } from '@quorum-operator/common/api/hibernation.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { acceptedBy } from '@quorum-operator/common/api/standing.ts';
 import {
@@ -92,7 +93,7 @@ function observed(consortium: Consortium, node: QuorumNode): Pick<ValidatorRow, 
     .find((condition) => condition !== undefined && condition.status !== 'True');
   const problems = [
     ...(isUndeclaredValidator(consortium, node) ? [UNDECLARED] : []),
-    ...(failing ? [`${failing.reason}: ${failing.message}`] : []),
+    ...(failing ? [`${failing.reason}: ${failing.message}`] : hibernationMessage(node) ? [HIBERNATED] : []),
   ];
   return {
     node: qualifiedName(node),

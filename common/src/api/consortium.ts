@@ -30,6 +30,7 @@ import {
 } from './common.ts';
 import type { KindDefinition } from './definition.ts';
 import { geth, networkId } from './geth.ts';
+import { hibernate, hibernationStatus } from './hibernation.ts';
 import { customResources } from './kinds.ts';
 import { nameRules } from './name-rules.ts';
 import { networkIdFollowsChain } from './network-id.ts';
@@ -404,6 +405,7 @@ const specShape = z.strictObject({
     .optional()
     .describe('Rollout settings for all nodes of the consortium.'),
   suspend: z.boolean().optional().describe('Suspends reconciliation while true. Nothing is deleted.'),
+  hibernate,
 });
 
 type Shape = z.output<typeof specShape>;
@@ -670,6 +672,7 @@ export const consortiumStatus = z.object({
     .optional()
     .describe('The organizations.'),
   departed,
+  hibernation: hibernationStatus,
   certificates: certificateStatuses,
   summary: text(256).optional().describe('One-line summary of the organizations and nodes.'),
 });

@@ -1,5 +1,7 @@
 /** Reads the chain's validator set and the state of its nodes from stored status, for the operator and the plugin. */
+
 import type { Consortium } from './consortium.ts';
+import { reportsServing } from './hibernation.ts';
 import type { QuorumNode } from './quorum-node.ts';
 import type { MemberResource } from './standing.ts';
 import { declaresValidators } from './validator-selection.ts';
@@ -51,7 +53,7 @@ const UNOBSERVED: ReadonlySet<string> = new Set(['DoorUnreachable', 'StatusUnrea
 export function readyCounts(resources: readonly (MemberResource | undefined)[]): { ready: number; unknown: number } {
   const conditions = resources.map((one) => one?.status?.conditions?.find(({ type }) => type === 'Ready'));
   return {
-    ready: conditions.filter((ready) => ready?.status === 'True').length,
+    ready: resources.filter(reportsServing).length,
     unknown: conditions.filter((ready) => ready?.status !== 'True' && UNOBSERVED.has(ready?.reason ?? '')).length,
   };
 }

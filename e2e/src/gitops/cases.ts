@@ -2,6 +2,7 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
+import { hibernationVerdict } from '@quorum-operator/operator/domain/hibernation/status.ts';
 import { readyFrom, type Verdict } from '@quorum-operator/operator/runtime/conditions.ts';
 import type { Kstatus } from '@quorum-operator/tools/chart/kstatus.ts';
 import type { Health } from '@quorum-operator/tools/chart/lua.ts';
@@ -42,6 +43,8 @@ const starting: Verdict = { kind: 'progressing', reason: 'PodStarting', message:
 const failing: Verdict = { kind: 'failing', reason: 'ContainerFailing', message: 'container geth: CrashLoopBackOff' };
 const lost: Verdict = { kind: 'stalled', reason: 'KeyLost', message: 'Secret alpha-validator-nodekey is gone.' };
 const suspended: Verdict = { kind: 'suspended', reason: 'Suspended', message: 'spec.suspend is true' };
+const hibernation = (phase: 'Stopping' | 'Stopped'): Verdict =>
+  hibernationVerdict({ metadata: { name: 'demo' }, status: { hibernation: { phase, since: '' } } } as Consortium);
 
 /** The operator's own `readyFrom` computes the status of each case. */
 export const cases: readonly Case[] = [
@@ -121,6 +124,20 @@ export const cases: readonly Case[] = [
     kstatus: 'InProgress',
     argo: 'Suspended',
     argoMessage: 'spec.suspend',
+  },
+  {
+    name: 'hibernated',
+    object: resource({ status: written([1, ready], [2, hibernation('Stopped')]) }),
+    kstatus: 'Current',
+    argo: 'Healthy',
+    argoMessage: 'Hibernated',
+  },
+  {
+    name: 'stopping for a hibernation',
+    object: resource({ status: written([1, ready], [2, hibernation('Stopping')]) }),
+    kstatus: 'InProgress',
+    argo: 'Progressing',
+    argoMessage: 'Hibernating',
   },
   {
     name: 'being deleted',

@@ -8,13 +8,14 @@ import { PROGRESS_CONDITION } from './reasons/consortium.ts';
 
 export const CHECKLIST_STATUS: StatusPart = { fields: ['checklist'], conditions: [SECURE, CHECKLIST_APPLIED] };
 export const RECOVERY_STATUS: StatusPart = { fields: [], conditions: [PROGRESS_CONDITION] };
+export const HIBERNATION_STATUS: StatusPart = { fields: ['hibernation'], conditions: [] };
 
 /** @param operatorNamespace where clients find the leader Lease */
 export function statusWriter(client: KubeClient, informers: Informers, operatorNamespace?: string): StatusWriter {
   return new StatusWriter(client, {
     fieldManager: STATUS_FIELD_MANAGER,
     constant: { operatorNamespace },
-    parts: [CHECKLIST_STATUS, RECOVERY_STATUS],
+    parts: [CHECKLIST_STATUS, RECOVERY_STATUS, HIBERNATION_STATUS],
     caches: informers,
   });
 }

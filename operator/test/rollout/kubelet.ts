@@ -3,6 +3,7 @@ import { labels } from '@quorum-operator/common/base/names.ts';
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Pod, StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { CONTROLLERREVISIONS, PODS, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
+import { keyOf } from '@quorum-operator/common/kube/types.ts';
 import { shortHash } from '../../src/domain/workload/children/hash.ts';
 import { objectsIn } from '../kube/objects.ts';
 import { podOf } from '../workload/operator-testing.ts';
@@ -57,7 +58,9 @@ export class Kubelet {
       await this.#storeRevision(statefulSet, updateRevision);
       await setStatus(STATEFULSETS, name, { observedGeneration: metadata.generation, updateRevision, replicas: 1 });
     }
-    if (!(await get(PODS, `${name}-0`))) await this.#createPod(statefulSet, updateRevision);
+    const pod = await get(PODS, `${name}-0`);
+    if (spec.replicas !== 0 && !pod) await this.#createPod(statefulSet, updateRevision);
+    if (spec.replicas === 0 && pod && !pod.metadata.deletionTimestamp) await this.#client.delete(PODS, keyOf(pod));
   }
 
   /** Stores the template as a ControllerRevision, from which the operator reads a node's previous template. */

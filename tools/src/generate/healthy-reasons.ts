@@ -35,6 +35,8 @@ export const HEALTHY_REASONS: Readonly<Record<string, string>> = {
     'The Service and certificate of an [exposed gateway](../exposure.md) exist, and its pods have the external port. DNS and proxies are not tested.',
   GenesisStored:
     'The genesis has no risky setting, and every hosted organization has it in ConfigMap `<consortium>-genesis`.',
+  Hibernated:
+    'The Consortium is [hibernated](../consensus-safety.md#hibernation): no pod runs, and keys and volumes are kept. `Ready` is True, because the spec asks for this state.',
   InSet: "The node is in the chain's validator set.",
   JwksFetched:
     'The operator has fetched all [issuer keys](../issuer-keys.md). An event lists the key IDs whenever they change.',

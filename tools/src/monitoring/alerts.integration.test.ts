@@ -38,6 +38,16 @@ test('every alert has a test case, a summary that names its subject, and a runbo
   expect(links).toBeGreaterThan(0);
 });
 
+const HIBERNATED = { 'quorum_consortium_hibernated{consortium="demo"}': '1x2000' };
+
+/** Alerts without the label `consortium`. The operator exports no certificate or issuer of a hibernated consortium. */
+const OUTSIDE_CONSORTIUMS = [
+  'QuorumOperatorDown',
+  'QuorumLogExportTooOld',
+  'QuorumCertificateEnds',
+  'QuorumIssuerKeysNotFetched',
+];
+
 function unitTests(name: string, interval: string, { fires, firesToo, quiet, at, labels, summary }: Case): object[] {
   const alert = alerts.find((one) => one.name === name)!;
   const series = (of: Case['fires']) => Object.entries(of).map(([one, values]) => ({ series: one, values }));
@@ -49,31 +59,37 @@ function unitTests(name: string, interval: string, { fires, firesToo, quiet, at,
       one ? [{ interval, input_series: series(one), alert_rule_test: rule(expected) }] : [],
     ),
     { interval, input_series: series(quiet), alert_rule_test: rule([]) },
+    ...(OUTSIDE_CONSORTIUMS.includes(name)
+      ? []
+      : [{ interval, input_series: series({ ...fires, ...HIBERNATED }), alert_rule_test: rule([]) }]),
   ];
 }
 
-test.skipIf(!promtool)('promtool: each alert fires with the expected summary, and stays quiet otherwise', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
-  try {
-    writeFileSync(join(folder, 'alerts.yaml'), ruleFile());
-    const check = spawnSync('promtool', ['check', 'rules', 'alerts.yaml'], { cwd: folder, encoding: 'utf8' });
-    expect(check.status, check.stdout + check.stderr).toBe(0);
-    const intervalOf = (one: Case) => one.interval ?? '15s';
-    for (const interval of new Set(Object.values(cases).map(intervalOf))) {
-      const tests = Object.entries(cases).flatMap(([name, one]) =>
-        intervalOf(one) === interval ? unitTests(name, interval, one) : [],
-      );
-      writeFileSync(
-        join(folder, 'tests.yaml'),
-        stringify(
-          { rule_files: ['alerts.yaml'], evaluation_interval: interval, tests },
-          { lineWidth: 0, aliasDuplicateObjects: false },
-        ),
-      );
-      const run = spawnSync('promtool', ['test', 'rules', 'tests.yaml'], { cwd: folder, encoding: 'utf8' });
-      expect(run.status, run.stdout + run.stderr).toBe(0);
+test.skipIf(!promtool)(
+  'promtool: each alert fires with the expected summary, and stays quiet otherwise and during a hibernation',
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
+    try {
+      writeFileSync(join(folder, 'alerts.yaml'), ruleFile());
+      const check = spawnSync('promtool', ['check', 'rules', 'alerts.yaml'], { cwd: folder, encoding: 'utf8' });
+      expect(check.status, check.stdout + check.stderr).toBe(0);
+      const intervalOf = (one: Case) => one.interval ?? '15s';
+      for (const interval of new Set(Object.values(cases).map(intervalOf))) {
+        const tests = Object.entries(cases).flatMap(([name, one]) =>
+          intervalOf(one) === interval ? unitTests(name, interval, one) : [],
+        );
+        writeFileSync(
+          join(folder, 'tests.yaml'),
+          stringify(
+            { rule_files: ['alerts.yaml'], evaluation_interval: interval, tests },
+            { lineWidth: 0, aliasDuplicateObjects: false },
+          ),
+        );
+        const run = spawnSync('promtool', ['test', 'rules', 'tests.yaml'], { cwd: folder, encoding: 'utf8' });
+        expect(run.status, run.stdout + run.stderr).toBe(0);
+      }
+    } finally {
+      rmSync(folder, { recursive: true });
     }
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-});
+  },
+);

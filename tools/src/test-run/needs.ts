@@ -35,6 +35,7 @@ const LONG_FILES = [
   'e2e/src/payments/large-inputs.integration.test.ts',
   'e2e/src/signer/big-run.integration.test.ts',
   'operator/src/broken-tenant.api.test.ts',
+  'operator/src/hibernation.api.test.ts',
   'operator/src/controllers/quorum-node/rollout/faults.api.test.ts',
   'operator/src/sequences.api.test.ts',
   'tools/src/monitoring/prometheus.integration.test.ts',

@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { hibernationRefusal } from '@quorum-operator/common/api/hibernation.ts';
 import { hostedNamespaces } from '@quorum-operator/common/api/membership.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { gasHasPrice } from '@quorum-operator/common/ethereum/gas-price.ts';
@@ -40,6 +41,7 @@ export async function consortiumProblems(applied: Applied, consortium: Consortiu
     nodes: [],
   };
   const { findings, genesis } = decide(observation as Observation);
+  const refusal = hibernationRefusal(consortium);
   const source = consortium.spec.genesis.import?.configMapRef;
   return [
     ...claims.flatMap(({ finding, organization }) => {
@@ -48,6 +50,7 @@ export async function consortiumProblems(applied: Applied, consortium: Consortiu
       return error(finding.reason, field, finding.message);
     }),
     ...lastingProblems(findings, FIELDS),
+    ...(refusal ? [error(refusal.reason, 'spec.hibernate', refusal.message)] : []),
     ...(imported?.kind === 'missing' && source && informers.of(CONFIGMAPS).get(source)
       ? [error('GenesisSourceNotFound', 'spec.genesis.import.configMapRef', imported.message)]
       : []),

@@ -1,3 +1,4 @@
+import { reportsServing } from '@quorum-operator/common/api/hibernation.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import { successionOf } from '@quorum-operator/common/api/key-succession.ts';
 import { moved } from './move.ts';
@@ -88,7 +89,7 @@ function notReady({ status, metadata }: HsmSigner): string | undefined {
   const ready = conditions.find(({ type }) => type === 'Ready');
   if (status?.observedGeneration !== metadata.generation) return 'The operator has not observed the change yet.';
   // An account that cannot sign may be the reason for the rotation. Step `verify` checks the new one.
-  const usable = ready?.status === 'True' || ready?.reason === 'AccountCannotSign';
+  const usable = reportsServing({ status }) || ready?.reason === 'AccountCannotSign';
   if (!usable) return ready?.message ?? 'The HsmSigner is not Ready yet.';
   const serving = conditions.find(({ type }) => type === 'SignersReady');
   return serving !== undefined && serving.status !== 'True' ? serving.message : undefined;

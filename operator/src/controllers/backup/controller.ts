@@ -15,6 +15,7 @@ import { backupPodSettings } from '../../domain/backup/pod-settings.ts';
 import { retentionEvent } from '../../domain/backup/retention.ts';
 import { backupServiceAccount } from '../../domain/backup/service-account.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
+import { unlessHibernating } from '../../domain/hibernation/gate.ts';
 import { reasons } from '../../domain/reasons/backup.ts';
 import { followNamespace } from '../../domain/workload/children/follow.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -77,7 +78,9 @@ async function reconcile(deps: ControllerDeps, key: Key): Promise<Outcome> {
   const found = deps.informers.of(QUORUMBACKUPS).get(key);
   if (!found || found.metadata.deletionTimestamp) return { kind: 'done' };
   const rejections = new Rejections(deps, QUORUMBACKUPS, found);
-  return rejections.during(() => reconcileBackup(deps, found, rejections));
+  return rejections.during(() =>
+    unlessHibernating({ ...deps, rejections }, found, () => reconcileBackup(deps, found, rejections)),
+  );
 }
 
 async function reconcileBackup(deps: ControllerDeps, found: QuorumBackup, rejections: Rejections): Promise<Outcome> {

@@ -4,6 +4,7 @@ import type {
   ScopeVerdict,
 } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import {
   CHECKLISTREPORTS,
   CONSORTIUMS,
@@ -33,6 +34,7 @@ import { clearRejected } from './clear-rejected.ts';
 import { MAX_AGE } from './control.ts';
 import { evaluate, type Row } from './evaluate.ts';
 import { causeEventsOf, eventsOf } from './events.ts';
+import { withoutObservations } from './hibernated.ts';
 import { checklistMetrics } from './metrics.ts';
 import type { Observations, ReplicaObservation } from './observations.ts';
 import { observe } from './observe/gather.ts';
@@ -161,9 +163,11 @@ export class Checklist {
     const rejections = new ChecklistRejections();
     const specs = this.#specVersions(consortium);
     const read = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#probeResults, consortium);
-    const observed = await this.#probe(read, rejections);
+    const hibernates = isHibernating(consortium);
+    if (hibernates) this.#ingressProbe.forget(name);
+    const observed = hibernates ? read : await this.#probe(read, rejections);
     const live = await this.#deps.client.get(CHECKLISTREPORTS, { name });
-    const found = evaluate(observed);
+    const found = hibernates ? withoutObservations(evaluate(observed), name) : evaluate(observed);
     const before = this.#latest.get(name) ?? (live && expandMergedRows(live, found));
     const rows = withPending(found, before, observed.now, observed.policyBreach?.at);
     const clusterId = this.#deps.informers.of(NAMESPACES).get({ name: 'kube-system' })?.metadata.uid;
@@ -263,7 +267,8 @@ export class Checklist {
     const { name, uid } = consortium.metadata;
     const { client, events, now } = this.#deps;
     this.#latest.set(name, report);
-    for (const { scope, note } of [...causeEventsOf(before, report), ...eventsOf(verdictChanges(before, report))])
+    const changes = [...causeEventsOf(before, report), ...eventsOf(verdictChanges(before, report))];
+    for (const { scope, note } of isHibernating(consortium) ? [] : changes)
       events.event(scope === undefined ? consortium : this.#objectOf(consortium, scope), note);
     // A report dated in the future by a fast clock must not suspend the heartbeat.
     const age = Math.abs(now().getTime() - Date.parse(live?.generatedAt ?? '')) / 1000;

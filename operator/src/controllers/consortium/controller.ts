@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
@@ -109,14 +110,24 @@ export function consortiumController(deps: ControllerDeps, votes = new RemoteVal
       const condition = getCondition(consortium.status?.conditions, 'NamespacesReady');
       return condition?.reason === reasons.NamespaceConflict ? [keyOf(consortium)] : [];
     });
+  // Certificates are renewed when a network wakes, so their expiry during a hibernation must fire no alert.
+  const isAwake = (namespace = ''): boolean => {
+    const name = informers.namespaces.get({ name: namespace })?.metadata.labels?.[labels.consortium];
+    return name === undefined || !isHibernating(consortiums.get({ name }));
+  };
   certificateMetrics(deps.client.metrics.registry, {
-    secrets: () => informers.of(SECRETS).list(),
-    others: () => [
-      ...consortiums.list().flatMap(expiries),
-      ...informers.of(QUORUMNODES).list().flatMap(expiriesOfOwner),
-      ...informers.of(TESSERANODES).list().flatMap(expiriesOfOwner),
-      ...informers.of(HSMSIGNERS).list().flatMap(expiriesOfOwner),
-    ],
+    secrets: () =>
+      informers
+        .of(SECRETS)
+        .list()
+        .filter(({ metadata }) => isAwake(metadata.namespace)),
+    others: () =>
+      [
+        ...consortiums.list().flatMap(expiries),
+        ...informers.of(QUORUMNODES).list().flatMap(expiriesOfOwner),
+        ...informers.of(TESSERANODES).list().flatMap(expiriesOfOwner),
+        ...informers.of(HSMSIGNERS).list().flatMap(expiriesOfOwner),
+      ].filter(({ namespace }) => isAwake(namespace)),
   });
   transitionMetrics(deps.client.metrics.registry, () => consortiums.list());
   tenantMetrics(deps.client.metrics.registry, () => consortiums.list());

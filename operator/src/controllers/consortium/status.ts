@@ -1,4 +1,5 @@
 import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
+import { hibernationMessage, hibernationRefusal, reportsServing } from '@quorum-operator/common/api/hibernation.ts';
 import { declaresValidators } from '@quorum-operator/common/api/validator-selection.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
@@ -6,6 +7,7 @@ import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/
 import { timestamp } from '../../base/timestamp.ts';
 import { declaredIdMismatch, networkIdInUse } from '../../domain/consensus/network-id.ts';
 import { ATTESTATIONS, attestationsCurrent } from '../../domain/directory/attestations.ts';
+import { hibernationVerdict } from '../../domain/hibernation/status.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { type DomainCondition, PROGRESS_CONDITION, reasons } from '../../domain/reasons/consortium.ts';
 import { type ObjectHead, ownedKeys, withRisks } from '../../domain/retention/risks.ts';
@@ -165,6 +167,12 @@ function failureMessage(error: unknown): string | undefined {
 }
 
 export function verdictOf(observation: Observation, decision: Decision): Verdict {
+  const { consortium, nodes } = observation;
+  const refused = hibernationRefusal(
+    consortium,
+    nodes.flatMap(({ quorumNode }) => quorumNode ?? []),
+  );
+  if (refused) return { kind: 'stalled', ...refused };
   const finding = headline(decision.findings);
   if (finding) {
     const kind = finding.kind === 'stalled' ? 'stalled' : 'progressing';
@@ -190,6 +198,9 @@ export function verdictOf(observation: Observation, decision: Decision): Verdict
     return { kind: 'failing', reason: reasons.TransitionMissed, message: transition.message };
   const mismatch = declaredIdMismatch({ ...observation.consortium, status: { networkId: networkId(observation) } });
   if (mismatch !== undefined) return { kind: 'stalled', reason: reasons.NetworkIdMismatch, message: mismatch };
+  if (consortium.spec.hibernate) return hibernationVerdict(consortium);
+  if (consortium.status?.hibernation)
+    return { kind: 'progressing', reason: reasons.ValidatorsNotReady, message: 'The network is waking.' };
   const waiting = hostedValidators(observation).flatMap((node) => notReady(node) ?? []);
   if (waiting.length > 0) {
     const more = waiting.length > MAX_NAMED ? ` (and ${waiting.length - MAX_NAMED} more)` : '';
@@ -214,7 +225,8 @@ function networkId(observation: Observation): ConsortiumStatus['networkId'] {
 function notReady({ namespace, name, quorumNode }: ObservedNode): string | undefined {
   if (!quorumNode) return `QuorumNode ${namespace}/${name}: not found`;
   const ready = getCondition(quorumNode.status?.conditions, 'Ready');
-  if (ready?.status === 'True') return undefined;
+  if (reportsServing(quorumNode)) return undefined;
+  if (hibernationMessage(quorumNode)) return `QuorumNode ${namespace}/${name}: waking`;
   return `QuorumNode ${namespace}/${name}: ${ready ? `${ready.reason}: ${ready.message}` : 'not reconciled yet'}`;
 }
 

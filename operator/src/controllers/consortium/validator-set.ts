@@ -54,7 +54,8 @@ export function undeclaredMessage(observation: Observation): string | undefined 
 }
 
 export function summary(observation: Observation): string {
-  const { spec } = observation.consortium;
+  const { spec, status } = observation.consortium;
+  if (status?.hibernation?.phase === 'Stopped') return `${spec.organizations.length} organizations, hibernated`;
   const { validators, joining, members, elsewhere } = rolesOnChain(observation);
   const undeclared = undeclaredValidators(observation).length;
   return [

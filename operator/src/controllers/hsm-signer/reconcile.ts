@@ -3,6 +3,7 @@ import { HSMSIGNERS } from '@quorum-operator/common/api/resources.ts';
 import type { Key } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { exposureEvents, withExposurePoll } from '../../domain/gateway-exposure/status.ts';
+import { unlessHibernating } from '../../domain/hibernation/gate.ts';
 import { secondsUntil } from '../../domain/pki/inspect.ts';
 import { readyEvents } from '../../domain/ready-event.ts';
 import { type Finding, reasons } from '../../domain/reasons/hsm-signer.ts';
@@ -39,14 +40,17 @@ async function reconcile(deps: SignerDeps, signer: HsmSigner, gateways: GatewayP
   // 1. Gather. Wait for the caches: after a restart they are empty, which would look like an unprepared organization.
   await followNamespace(deps, signer.metadata.namespace);
   const gathered = await gather(deps, signer);
+  await applyOwnership(deps, gathered);
+  return unlessHibernating(deps, signer, () => operate(deps, gathered, gateways));
+}
 
+async function operate(deps: SignerDeps, gathered: SignerObservation, gateways: GatewayPolicyWatch): Promise<Outcome> {
   // 2. Decide.
   const found = decide(gathered);
   const step = tokenStep(gathered, found, deps.now());
   const appliesChildren = !isBlocked(found, 'children');
 
   // 3. Apply. The checks do not need the gateways' reports, but the record of the database and the status do.
-  await applyOwnership(deps, gathered);
   const applied = appliesChildren
     ? await applyChildren(deps, { ...gathered, gateways: await gateways.read(gathered.signer) }, found, step)
     : gathered;

@@ -1,4 +1,4 @@
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
+import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { isRestartRequested } from '@quorum-operator/common/api/restart-request.ts';
 import { GATEWAY } from '@quorum-operator/common/base/names.ts';
@@ -8,6 +8,8 @@ import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.t
 import type { Logger } from 'pino';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { type GatewayReading, GatewayWatch, POLL_MS } from '../../domain/gateway-client/gateway-watch.ts';
+import { hibernatingConsortium, unlessHibernating } from '../../domain/hibernation/gate.ts';
+import { wasScaledDown } from '../../domain/hibernation/workloads.ts';
 import { requireRestoredVolumes } from '../../domain/retention/restored-volumes.ts';
 import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
 import { PairedStops } from '../../domain/rollout/paired-stops.ts';
@@ -35,7 +37,7 @@ import { readLiveClaims, volumesOf } from './retention.ts';
 import { Rollouts } from './rollout/rollouts.ts';
 import { Stops } from './rollout/stops.ts';
 import { TesseraHold } from './rollout/tessera-hold.ts';
-import { SUSPENDED, unobservedStatus, verdict } from './status.ts';
+import { SUSPENDED, unobservedStatus, VOTE_AFTER_WAKING, verdict } from './status.ts';
 import { ValidatorMembership } from './validator-membership.ts';
 
 export class QuorumNodeReconciler {
@@ -75,10 +77,23 @@ export class QuorumNodeReconciler {
       if (node.metadata.deletionTimestamp) return this.#remove(node, rejections, log);
       await rejections.attempt(() => this.#deletion.followPolicy(node));
       await requireName(this.#deps, node);
-      if (node.spec.suspend) return this.#suspend(node, rejections);
-      await rejections.attempt(() => this.#deletion.addFinalizer(node));
-      return this.#reconcile(node, rejections, log);
+      if (!node.spec.suspend) await rejections.attempt(() => this.#deletion.addFinalizer(node));
+      return unlessHibernating(
+        { ...this.#deps, rejections },
+        node,
+        () => (node.spec.suspend ? this.#suspend(node, rejections) : this.#reconcile(node, rejections, log)),
+        () => this.#observeStop(node),
+      );
     });
+  }
+
+  /** Records geth's exit during a hibernation, because an operator that restarts later cannot observe it. */
+  async #observeStop(node: QuorumNode): Promise<Pick<QuorumNodeStatus, 'lastStop'>> {
+    const consortium = hibernatingConsortium(this.#deps, node);
+    const warnings: EventNote[] = [];
+    const lastStop = await this.#stops.observe({ node, consortium, pod: undefined, gateway: undefined }, warnings);
+    for (const warning of warnings) this.#deps.events.event(node, warning);
+    return lastStop ? { lastStop } : {};
   }
 
   /** @param removal what a deleted validator waits for */
@@ -163,8 +178,14 @@ export class QuorumNodeReconciler {
   async #remove(node: QuorumNode, rejections: Rejections, log: Logger): Promise<Outcome> {
     const removal = await this.#deletion.reconcile(node, log);
     if (!removal) return { kind: 'done' };
-    if (!node.spec.suspend && !this.#deletion.isLosingChildren(node) && !otherHolder(this.#deps, node))
-      return rejections.during(() => this.#reconcile(node, rejections, log, removal), aboveRejections(removal));
+    if (hibernatingConsortium(this.#deps, node)) return reportRemoval(this.#deps, node, VOTE_AFTER_WAKING, rejections);
+    if (!node.spec.suspend && !this.#deletion.isLosingChildren(node) && !otherHolder(this.#deps, node)) {
+      const maintain = () => this.#reconcile(node, rejections, log, removal);
+      return rejections.during(
+        () => unlessHibernating({ ...this.#deps, rejections }, node, maintain),
+        aboveRejections(removal),
+      );
+    }
     if (node.spec.suspend) this.#hold.suspend(keyOf(node));
     await rejections.attempt(async () => {
       const statefulSet = this.#deps.informers.of(STATEFULSETS).get(keyOf(node));
@@ -184,7 +205,7 @@ export class QuorumNodeReconciler {
 
   /** Scales a node that was stopped for a copy back to one pod, even if its template cannot be applied. */
   async #scaleUp(statefulSet: StatefulSet | undefined): Promise<void> {
-    if (statefulSet?.spec?.replicas !== 0) return;
+    if (statefulSet?.spec?.replicas !== 0 || wasScaledDown(statefulSet)) return;
     const { name, namespace } = statefulSet.metadata;
     await this.#deps.client.patch(STATEFULSETS, { name, namespace }, { spec: { replicas: 1 } });
   }

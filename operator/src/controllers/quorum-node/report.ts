@@ -82,7 +82,8 @@ function withProblems(vote: Verdict, serves: Verdict, observation: NodeObservati
 function recordRemovalEvent(deps: ControllerDeps, node: QuorumNode, { reason = '', message }: Verdict): void {
   const before = getCondition(node.status?.conditions, 'Ready');
   if (before?.reason === reason && before.message?.includes(message)) return;
-  const type = reason === reasons.VotingOut || reason === reasons.RemovalWaiting ? 'Normal' : 'Warning';
+  const isRoutine = [reasons.VotingOut, reasons.RemovalWaiting, reasons.Hibernating].some((one) => one === reason);
+  const type = isRoutine ? 'Normal' : 'Warning';
   deps.events.event(node, { type, reason, message, action: 'Delete' });
 }
 

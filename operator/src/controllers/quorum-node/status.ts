@@ -1,3 +1,4 @@
+import { reportsServing } from '@quorum-operator/common/api/hibernation.ts';
 import { declaredNetworkId } from '@quorum-operator/common/api/network-id.ts';
 import type { QuorumNode, QuorumNodeStatus } from '@quorum-operator/common/api/quorum-node.ts';
 import { isRestartRequested } from '@quorum-operator/common/api/restart-request.ts';
@@ -61,6 +62,12 @@ export const SUSPENDED: Verdict = {
   kind: 'suspended',
   reason: reasons.Suspended,
   message: 'Reconciliation is paused because spec.suspend is true. The node keeps running. Remove the field to resume.',
+};
+
+export const VOTE_AFTER_WAKING: Verdict = {
+  kind: 'progressing',
+  reason: reasons.Hibernating,
+  message: 'The validator is voted out when its Consortium wakes. Set spec.hibernate of the Consortium to false.',
 };
 
 /** Updates only the readiness of the stored status. */
@@ -406,7 +413,7 @@ function domainConditions(observation: NodeObservation): Domain[] {
     const tessera = observation.tessera;
     add(
       'TesseraReachable',
-      tessera ? isTrue(tessera.status?.conditions, 'Ready') : false,
+      reportsServing(tessera),
       [reasons.Reachable, `TesseraNode ${tessera?.metadata.name} is Ready.`],
       [
         tessera ? reasons.TesseraNotReady : reasons.TesseraNotFound,

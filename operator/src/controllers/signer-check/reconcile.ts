@@ -10,6 +10,7 @@ import type { Key, KubeObject, ResourceType } from '@quorum-operator/common/kube
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { modulePlan } from '../../domain/gateway/module.ts';
 import { pinSecretName } from '../../domain/gateway/token-names.ts';
+import { hibernatingConsortium } from '../../domain/hibernation/gate.ts';
 import { secretText } from '../../domain/pki/secrets.ts';
 import { deleteJob } from '../../domain/workload/jobs/job.ts';
 import { withPodSettings } from '../../domain/workload/pod-template/pod-settings.ts';
@@ -44,7 +45,7 @@ export async function reconcileCheck(deps: ControllerDeps, key: Key): Promise<Ou
   const cached = <T extends KubeObject>(type: ResourceType<T>, name: string) =>
     deps.informers.of(type).get({ ...key, name });
   const request = cached(CONFIGMAPS, checkNames.request(key.name))?.data?.request?.slice(0, 64);
-  if (!signer || signer.metadata.deletionTimestamp || !request) return DONE;
+  if (!signer || signer.metadata.deletionTimestamp || !request || hibernatingConsortium(deps, signer)) return DONE;
   const isReported = (report: ConfigMap | undefined): boolean => report?.data?.request === request;
   const running = (secret: Secret | undefined): boolean => memoryOf(secret).run !== undefined;
   if (

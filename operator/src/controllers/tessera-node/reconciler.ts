@@ -5,6 +5,7 @@ import type { StatefulSet } from '@quorum-operator/common/kube/manifests.ts';
 import { NETWORKPOLICIES, PODS, SECRETS, SERVICES, STATEFULSETS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
+import { unlessHibernating } from '../../domain/hibernation/gate.ts';
 import { tesseraNetworkPolicy } from '../../domain/network/tessera-policy.ts';
 import {
   CaMissingError,
@@ -123,12 +124,17 @@ export class TesseraNodeReconciler {
   }
 
   async #reconcile(id: string, tessera: TesseraNode, rejections: Rejections): Promise<Outcome> {
-    const { namespace } = tessera.metadata;
-    const prepared = await followNamespace(this.#deps, namespace);
+    const prepared = await followNamespace(this.#deps, tessera.metadata.namespace);
     const gathered = await this.#gather(tessera, prepared);
     await rejections.attempt(() => applyDeletionPolicy(this.#deps, gathered));
     await requireName(this.#deps, tessera);
     await requireRestoredVolumes(this.#deps, tessera, volumesOf(gathered));
+    return unlessHibernating({ ...this.#deps, rejections }, tessera, () => this.#operate(id, gathered, rejections));
+  }
+
+  async #operate(id: string, gathered: TesseraObservation, rejections: Rejections): Promise<Outcome> {
+    const { tessera } = gathered;
+    const { namespace } = tessera.metadata;
     const found = decide(gathered);
     const blocked = found.some((finding) => finding.blocks === 'children');
     const written = blocked ? undefined : await rejections.attempt(() => this.#converge(gathered, found, rejections));

@@ -84,3 +84,20 @@ test("derives an imported chain's timeouts from its genesis", async () => {
   // Rounds end after 20 s, 60 s, 140 s and 300 s.
   expect(text).toContain('quorum_consortium_fresh_block_seconds{consortium="demo"} 305');
 });
+
+test('marks only a Consortium whose hibernation has begun', async () => {
+  const registry = new Registry();
+  const consortiums = Object.entries({ asleep: { phase: 'Stopping' }, refused: undefined }).map(
+    ([name, hibernation]) => ({
+      kind: 'Consortium',
+      metadata: { name },
+      spec: { hibernate: true },
+      status: { observedGeneration: 1, hibernation },
+    }),
+  );
+  resourceMetrics(registry, { resources: () => consortiums as never, pods: () => [] });
+  const lines = (await registry.getSingleMetricAsString('quorum_consortium_hibernated')).split('\n');
+  expect(lines.filter((line) => !line.startsWith('#'))).toEqual([
+    'quorum_consortium_hibernated{consortium="asleep"} 1',
+  ]);
+});

@@ -2,6 +2,7 @@
 
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import type { TesseraNode } from '@quorum-operator/common/api/tessera-node.ts';
@@ -72,6 +73,16 @@ export function resourceMetrics(registry: Registry, { resources, pods }: Resourc
       fresh.reset();
       for (const consortium of consortiums())
         fresh.set({ consortium: consortium.metadata.name }, freshBlockLimit(consortium));
+    },
+  });
+  const hibernated: Gauge = new Gauge({
+    name: 'quorum_consortium_hibernated',
+    help: 'Present, with the value 1, from the start of a hibernation until the network wakes.',
+    labelNames: ['consortium'],
+    registers,
+    collect: () => {
+      hibernated.reset();
+      for (const { metadata } of consortiums().filter(isHibernating)) hibernated.set({ consortium: metadata.name }, 1);
     },
   });
   const failed: Gauge = new Gauge({

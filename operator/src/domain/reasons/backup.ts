@@ -1,8 +1,10 @@
 import { volumeReasons } from '../retention/risks.ts';
 import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
+import { hibernationReasons } from './hibernation.ts';
 
 /** Reasons of a QuorumBackup's conditions and events. Each reason needs a runbook. */
 export const reasons = {
+  ...hibernationReasons,
   /** The latest backup exists, is recent enough and passed its restore test. */
   BackupCurrent: 'BackupCurrent',
   BackupPending: 'BackupPending',

@@ -1,11 +1,16 @@
 import type { NewCondition } from '../../runtime/conditions.ts';
 import type { Finding as FindingOf } from '../../runtime/finding.ts';
 import { ownerReasons } from '../retention/risks.ts';
+import { hibernationReasons } from './hibernation.ts';
 import { transitionReasons } from './transitions.ts';
 import { votingReasons } from './voting.ts';
 
 /** Reasons of a Consortium's conditions and events. Each reason needs a runbook (docs/runbooks/<reason>.md). */
 export const reasons = {
+  ...hibernationReasons,
+  /** Validators in other clusters would lose their quorum. */
+  HibernationRefused: 'HibernationRefused',
+  HibernationNeedsConfirmation: 'HibernationNeedsConfirmation',
   Running: 'Running',
   Suspended: 'Suspended',
   /** The API server refused a request, or one of the operator's Secrets is damaged. The operator retries. */

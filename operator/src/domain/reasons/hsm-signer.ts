@@ -5,10 +5,12 @@ import { ownerReasons, volumeReasons } from '../retention/risks.ts';
 import { dnsReasons } from '../workload/networking/dns.ts';
 import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
 import { exposureReasons } from './exposure.ts';
+import { hibernationReasons } from './hibernation.ts';
 import { issuerReasons } from './issuers.ts';
 
 /** Reasons of an HsmSigner's conditions and events. Each reason needs a runbook (docs/runbooks/<reason>.md). */
 export const reasons = {
+  ...hibernationReasons,
   Usable: 'Usable',
 
   ConsortiumNotFound: 'ConsortiumNotFound',

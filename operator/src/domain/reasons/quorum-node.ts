@@ -4,6 +4,7 @@ import { ownerReasons, volumeReasons } from '../retention/risks.ts';
 import { dnsReasons } from '../workload/networking/dns.ts';
 import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
 import { exposureReasons } from './exposure.ts';
+import { hibernationReasons } from './hibernation.ts';
 import { issuerReasons } from './issuers.ts';
 import { sealingHoldReasons } from './sealing-hold.ts';
 
@@ -12,6 +13,7 @@ import { sealingHoldReasons } from './sealing-hold.ts';
  * and stalled reasons need user action.
  */
 export const reasons = {
+  ...hibernationReasons,
   Serving: 'Serving',
 
   ConsortiumNotFound: 'ConsortiumNotFound',

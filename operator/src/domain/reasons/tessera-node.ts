@@ -4,9 +4,11 @@ import { ownerReasons, volumeReasons } from '../retention/risks.ts';
 import { dnsReasons } from '../workload/networking/dns.ts';
 import { serviceReasons } from '../workload/networking/external-service.ts';
 import { quantityReasons } from '../workload/sizing/setting-warnings.ts';
+import { hibernationReasons } from './hibernation.ts';
 
 /** Reasons of a TesseraNode's conditions and events. Each reason needs a runbook. */
 export const reasons = {
+  ...hibernationReasons,
   Serving: 'Serving',
 
   ConsortiumNotFound: 'ConsortiumNotFound',

@@ -4,6 +4,7 @@ import type { Lease } from '@quorum-operator/common/kube/manifests.ts';
 import { LEASES } from '@quorum-operator/common/kube/resources.ts';
 import type { KubeObject, OwnerReference } from '@quorum-operator/common/kube/types.ts';
 import { microTime } from '../../runtime/micro-time.ts';
+import { StaleObservationError } from '../../runtime/stale.ts';
 
 const POD = 'quorum-operator.io/pod';
 const PURPOSE = 'quorum-operator.io/purpose';
@@ -82,6 +83,19 @@ export class ConsortiumLock {
     const lease = await this.#read(consortium);
     const current = this.#known.get(consortium);
     if (current?.node === node) await this.#write(consortium, lease, { ...current, fromBlock: block });
+  }
+
+  /**
+   * Continues after a hibernation. A restart gets its full deadline again, so that the time without pods does not fail
+   * it. A drain or a copy is over.
+   * @throws StaleObservationError on a write conflict
+   */
+  async resume(consortium: string): Promise<void> {
+    const lease = await this.#read(consortium);
+    const holder = this.#known.get(consortium);
+    const next = holder?.purpose === 'Restart' ? { ...holder, since: this.#now(), fromBlock: undefined } : undefined;
+    if (holder && !(await this.#write(consortium, lease, next)))
+      throw new StaleObservationError(`Lease ${leaseName(consortium)}`);
   }
 
   async release(consortium: string, node: string): Promise<void> {

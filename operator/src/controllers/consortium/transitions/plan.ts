@@ -77,8 +77,21 @@ function evidenceOf(observation: Observation, genesis: KnownGenesis): ChainEvide
   };
 }
 
+/** Time in which a hibernation stops the validators, with a margin. */
+const STOP_MS = 300_000;
+
+/** A hibernated chain does not grow, unless validators in other clusters seal it. */
+function sealedUntil(observation: Observation): Date {
+  const { consortium, now } = observation;
+  const hibernation = consortium.status?.hibernation;
+  if (hibernation?.phase !== 'Stopped' || consortium.spec.organizations.some(({ hosted }) => !hosted)) return now;
+  return new Date(Math.min(now.getTime(), Date.parse(hibernation.since) + STOP_MS));
+}
+
 /** Returns the highest reported block, and the current head estimated at one block per period since each report. */
-function headOf({ consortium, nodes, now }: Observation, genesis: KnownGenesis): { reported?: number; head?: number } {
+function headOf(observation: Observation, genesis: KnownGenesis): { reported?: number; head?: number } {
+  const { consortium, nodes } = observation;
+  const now = sealedUntil(observation);
   const reports = nodes.flatMap(({ quorumNode }) => quorumNode?.status?.lastBlock ?? []);
   if (reports.length === 0) return {};
   const heads = reports.map(({ number, time }) => {

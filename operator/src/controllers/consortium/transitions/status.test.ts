@@ -282,3 +282,10 @@ it("leaves time to restart the chain's validators before a transition, whether o
   expect(margin(undeclared)).toBeLessThan(margin(declared));
   expect(margin({ ...undeclared, votes: { set } })).toBe(margin(declared));
 });
+
+it('accepts a transition after a day of hibernation, in which a running chain would have passed its block', () => {
+  const reason = (status?: ConsortiumStatus) =>
+    transitionState({ ...network(10, () => 'old', { status }), now: new Date(now.getTime() + 86_400_000) }).reason;
+  expect(reason()).toBe('TransitionRefused');
+  expect(reason({ hibernation: { phase: 'Stopped', since: now.toISOString() } })).toBe('TransitionUnconfirmed');
+});

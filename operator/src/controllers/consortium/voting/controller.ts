@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { declaresValidators } from '@quorum-operator/common/api/validator-selection.ts';
@@ -112,7 +113,7 @@ export class RemoteValidatorVotes {
   /** Reads the validator set and takes one step towards the declared set. */
   async reconcile(consortium: Consortium, log: Logger): Promise<Outcome> {
     const { metadata, spec, status } = consortium;
-    if (metadata.deletionTimestamp || spec.suspend) return this.forget(metadata.name);
+    if (metadata.deletionTimestamp || spec.suspend || isHibernating(consortium)) return this.forget(metadata.name);
     // Until the genesis is recorded, the declared validators may not belong to this chain.
     if (!status?.genesis) return { kind: 'done' };
     const voters = queryableNodes(this.#deps.informers, this.#nodes(metadata.name));

@@ -181,6 +181,12 @@ describe('halt recovery', () => {
     expect(reasonsOf()).toEqual(['ValidatorsMissing']);
   });
 
+  it('neither reports nor recovers the halt of a hibernation', async () => {
+    consortiumStatus = { hibernation: { phase: 'Stopping' } };
+    await watch(new Recovery(deps), 300);
+    expect([conditions, events, deleted]).toEqual([[], [], []]);
+  });
+
   it('reports no halt if others run the validators', async () => {
     for (const name of organizations) statuses[name] = status(name, { peerIds: [] });
     consortiumStatus = { genesis: { consensus: [{ block: 0, blockPeriodSeconds: 2, requestTimeoutSeconds: 3 }] } };

@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { declaresValidators } from '@quorum-operator/common/api/validator-selection.ts';
@@ -113,7 +114,8 @@ export class Recovery {
 
   async reconcile(consortium: Consortium, log: Logger): Promise<Outcome> {
     const { name } = consortium.metadata;
-    if (consortium.metadata.deletionTimestamp || consortium.spec.suspend) return this.forget(name);
+    if (consortium.metadata.deletionTimestamp || consortium.spec.suspend || isHibernating(consortium))
+      return this.forget(name);
     // Without the timing of an imported genesis, an idle chain cannot be distinguished from a halted one.
     if (consortium.spec.genesis.import && !consortium.status?.genesis?.consensus) return this.forget(name);
     // Behind a bridge node, a halt cannot be distinguished from a lost connection. The nodes report BlocksStale.

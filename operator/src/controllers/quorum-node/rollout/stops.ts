@@ -17,6 +17,7 @@ import type { LastStop, NodeObservation } from '../observation.ts';
 import { withoutLostBlocks } from '../sealing-hold.ts';
 
 type Stop = Pick<LastStop, 'time' | 'exitCode' | 'graceful' | 'message'>;
+type StopObservation = Pick<NodeObservation, 'node' | 'consortium' | 'pod' | 'gateway'>;
 
 const TESSERA_LOST = 112;
 const KILLED = 137;
@@ -105,7 +106,7 @@ export class Stops {
   }
 
   /** @param warnings collects the events that the caller must report */
-  async observe(observation: NodeObservation, warnings: EventNote[]): Promise<LastStop | undefined> {
+  async observe(observation: StopObservation, warnings: EventNote[]): Promise<LastStop | undefined> {
     const { node, gateway, pod } = observation;
     const id = keyString(keyOf(node));
     if (pod) {
@@ -159,7 +160,7 @@ export class Stops {
   /** Checks that the node has regained its height, can read its head's state, and has the same head as other nodes. */
   async #verify(
     id: string,
-    { node }: NodeObservation,
+    { node }: StopObservation,
     last: LastStop,
     { head, hasState }: { head: number; hasState: boolean },
     warnings: EventNote[],

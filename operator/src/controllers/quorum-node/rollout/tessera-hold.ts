@@ -2,6 +2,7 @@ import { objectNames } from '@quorum-operator/common/base/names.ts';
 import { CONFIGMAPS, PODS } from '@quorum-operator/common/kube/resources.ts';
 import { type Key, keyOf, keyString } from '@quorum-operator/common/kube/types.ts';
 import type { ControllerDeps } from '../../../domain/deps.ts';
+import { wasScaledDown } from '../../../domain/hibernation/workloads.ts';
 import { terminatingClaims } from '../../../domain/retention/risks.ts';
 import { gethRuns } from '../../../domain/rollout/other-nodes.ts';
 import { ENDPOINT_PROPAGATION_MS } from '../../../domain/rollout/paired-stops.ts';
@@ -54,7 +55,8 @@ export class TesseraHold {
     if (!tessera) return undefined;
     const isWritten = this.#isWritten(observation);
     if (this.#outages.isPlanned(tessera)) return isWritten || objection === undefined ? tessera : undefined;
-    return isWritten && !this.#serves(tessera) ? tessera : undefined;
+    // After a hibernation, geth and its Tessera start together.
+    return (isWritten || wasScaledDown(statefulSet)) && !this.#serves(tessera) ? tessera : undefined;
   }
 
   /** Deletes the pod once the hold is written, and confirms the stop once geth has exited. */

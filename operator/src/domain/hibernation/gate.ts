@@ -1,0 +1,53 @@
+/** The part of hibernation that the controllers of a Consortium's resources share. See docs/adr/0095. */
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
+import type { MemberResource } from '@quorum-operator/common/api/standing.ts';
+import type { Outcome } from '../../runtime/controller.ts';
+import { controllerOf } from '../../runtime/ownership.ts';
+import type { Rejections } from '../../runtime/rejections.ts';
+import type { ControllerDeps } from '../deps.ts';
+import { standing } from '../directory/accepted.ts';
+import { hibernatedStatus, memberVerdict } from './status.ts';
+import { scaleBack, wasScaledDown, workloadsIn } from './workloads.ts';
+
+type GateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'> & { readonly rejections: Rejections };
+
+/** Returns the resource's Consortium if it hibernates. A misplaced resource has no pods, and reports its mistake. */
+export function hibernatingConsortium(
+  { informers }: Pick<ControllerDeps, 'informers'>,
+  resource: MemberResource,
+): Consortium | undefined {
+  const consortium = informers.consortiums.get({ name: resource.spec.consortiumRef.name });
+  return isHibernating(consortium) && standing(informers, resource) !== 'misplaced' ? consortium : undefined;
+}
+
+/**
+ * Runs `reconcile`, or only writes the status while the resource's Consortium hibernates. Pods start after the first
+ * `reconcile`, so they find renewed certificates and the current spec. They also start if it could not apply the spec.
+ * @param observe returns status fields that are still observed during hibernation
+ */
+export async function unlessHibernating(
+  deps: GateDeps,
+  resource: MemberResource,
+  reconcile: () => Promise<Outcome>,
+  observe?: () => Promise<object>,
+): Promise<Outcome> {
+  const consortium = hibernatingConsortium(deps, resource);
+  if (consortium) {
+    const verdict = memberVerdict(resource, consortium);
+    const status = { ...hibernatedStatus(resource, verdict, deps.now()), ...(await observe?.()) };
+    await deps.rejections.report(status, verdict);
+    return { kind: 'done' };
+  }
+  const outcome = await reconcile();
+  await wake(deps, resource);
+  return outcome;
+}
+
+/** Deleting a hibernated Consortium starts no pod. */
+async function wake({ client, informers }: GateDeps, { metadata, spec }: MemberResource): Promise<void> {
+  const consortium = informers.consortiums.get({ name: spec.consortiumRef.name });
+  if (!consortium || isHibernating(consortium)) return;
+  for (const workload of workloadsIn(informers, metadata.namespace))
+    if (wasScaledDown(workload) && controllerOf(workload)?.uid === metadata.uid) await scaleBack(client, workload);
+}
