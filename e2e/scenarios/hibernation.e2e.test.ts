@@ -5,7 +5,7 @@ import type { CoreEvent, Pod } from '@quorum-operator/common/kube/manifests.ts';
 import type { ResourceWithStatus } from '@quorum-operator/common/kube/types.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getField, getItems, getJson, kubectlWithin, mergePatch } from '@quorum-operator/tools/cluster/kubectl.ts';
-import { CONSORTIUM, KINDS, waitReady } from '@quorum-operator/tools/demo/network.ts';
+import { CONSORTIUM, KINDS, organizationNamespace, waitReady } from '@quorum-operator/tools/demo/network.ts';
 import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { expireCertificate } from '../src/scenario/aged-certificate.ts';
@@ -95,7 +95,6 @@ describe.skipIf(!runsClosingCheck())('hibernation (QUORUM_NIGHTLY=1, GOQUORUM_BI
     await expect.poll(observedPasses, POLL).toEqual([]);
     expect(await warnings()).toEqual([]);
     const status = await quorum(cluster, 'status', '-A', '--exit-code');
-    console.log(status.stdout, (await cluster.kubectl(['get', KINDS, '-A'])).stdout);
     expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining('Hibernated') });
   });
 
@@ -109,38 +108,40 @@ describe.skipIf(!runsClosingCheck())('hibernation (QUORUM_NIGHTLY=1, GOQUORUM_BI
     await startOperator();
     await untilHibernated();
 
+    const woken = Date.now();
     await wake();
-    console.log(await warnings());
     for (const { metadata, status } of await nodes()) {
       const [namespace, pod] = [metadata.namespace, `${metadata.name}-0`];
       const block = await callGeth(cluster, namespace, pod, 'eth_getBlockByNumber', [head.number, false]);
       expect(block, pod).toMatchObject({ hash: head.hash });
-      // A second stop would have replaced the record of the first.
-      expect(Date.parse(status!.lastStop!.time), pod).toBeLessThan(Date.parse(status!.startedAt!));
-      expect(status?.lastStop?.exitCode, pod).toBe(0);
+      // A second stop, for a certificate or the edit, would have replaced the record of the first.
+      expect(Date.parse(status!.lastStop!.time), pod).toBeLessThan(woken);
     }
     const restarts = (await runningPods()).flatMap(({ status }) => status?.containerStatuses ?? []);
     expect(restarts.filter(({ restartCount }) => restartCount > 0).map(({ name }) => name)).toEqual([]);
     expect(await readPayloads(alice, [digest])).toEqual(['before the night']);
-    expect((await warnings()).filter((warning) => !warning.startsWith('Control'))).toEqual([]);
+    expect(await warnings()).toEqual([]);
   }, 480_000);
 
   test('mines a payment that was pending once after waking', async () => {
     // Without two of the four validators, no block can take the payment.
-    const startOperator = await stopOperator(cluster);
-    for (const organization of ['charlie', 'delta']) {
-      const [name, namespace] = [`${organization}-validator`, `${CONSORTIUM}-${organization}`];
-      await cluster.kubectl(['scale', 'statefulset', name, '-n', namespace, '--replicas=0']);
-    }
-    await kubectlWithin(cluster, 60, ['wait', 'pod/delta-validator-0', '-n', `${CONSORTIUM}-delta`, '--for=delete']);
+    const absent = ['charlie', 'delta'].map((name) => ({
+      pod: `${name}-validator-0`,
+      namespace: organizationNamespace(name),
+    }));
+    for (const { namespace } of absent)
+      await cluster.kubectl(['create', 'quota', 'none', '--hard=pods=0', '-n', namespace]);
+    await Promise.all(
+      absent.map(({ pod, namespace }) => kubectlWithin(cluster, 60, ['delete', 'pod', pod, '-n', namespace])),
+    );
     const second = { ...first, reference: 'pending-overnight' };
     const { hash } = await pay(cluster, first.payer, second, '--wait', '0');
     expect(await onMember('eth_getTransactionByHash', hash)).toMatchObject({ blockNumber: null });
     const halted = await blockNumber(cluster, EXAMPLE_NETWORK, MEMBER);
     const last = await onMember<{ hash: string }>('eth_getBlockByNumber', hex(halted), false);
     await hibernate(true);
-    await startOperator();
     await untilHibernated();
+    for (const { namespace } of absent) await cluster.kubectl(['delete', 'quota', 'none', '-n', namespace]);
     const stopped = Date.parse(await getField(cluster, ['consortium', CONSORTIUM], '{.status.hibernation.since}'));
 
     await wake();

@@ -262,6 +262,7 @@ it('keeps a deleted validator for its vote, and starts no pod when the Consortiu
   await expect.poll(() => get(QUORUMNODES, 'd-validator'), WAIT).toBeUndefined();
   await expectReason(QUORUMNODES, [MEMBER], 'ConsortiumNotFound');
   await expectReason(TESSERANODES, [TESSERA], 'ConsortiumNotFound');
+  await expectReason(HSMSIGNERS, [SIGNER], 'ConsortiumNotFound');
   expect(await scaledUp()).toEqual([]);
 });
 

@@ -34,7 +34,7 @@ import { clearRejected } from './clear-rejected.ts';
 import { MAX_AGE } from './control.ts';
 import { evaluate, type Row } from './evaluate.ts';
 import { causeEventsOf, eventsOf } from './events.ts';
-import { withoutObservations } from './hibernated.ts';
+import { afterWaking, withoutObservations } from './hibernated.ts';
 import { checklistMetrics } from './metrics.ts';
 import type { Observations, ReplicaObservation } from './observations.ts';
 import { observe } from './observe/gather.ts';
@@ -167,9 +167,10 @@ export class Checklist {
     if (hibernates) this.#ingressProbe.forget(name);
     const observed = hibernates ? read : await this.#probe(read, rejections);
     const live = await this.#deps.client.get(CHECKLISTREPORTS, { name });
-    const found = hibernates ? withoutObservations(evaluate(observed), name) : evaluate(observed);
+    const found = evaluate(observed);
     const before = this.#latest.get(name) ?? (live && expandMergedRows(live, found));
-    const rows = withPending(found, before, observed.now, observed.policyBreach?.at);
+    const known = hibernates ? withoutObservations(found, name) : afterWaking(found, name, before);
+    const rows = withPending(known, before, observed.now, observed.policyBreach?.at);
     const clusterId = this.#deps.informers.of(NAMESPACES).get({ name: 'kube-system' })?.metadata.uid;
     const network = describeNetwork(consortium, observed, { operator: this.#deps.config, clusterId });
     await this.#writeReport(consortium, { ...reportOf(rows, observed.now, before), network }, { live, before }).catch(

@@ -1,14 +1,17 @@
 /** The part of hibernation that the controllers of a Consortium's resources share. See docs/adr/0095. */
+
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
+import { membershipFinding } from '@quorum-operator/common/api/membership.ts';
 import type { MemberResource } from '@quorum-operator/common/api/standing.ts';
+import type { Verdict } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
 import { controllerOf } from '../../runtime/ownership.ts';
 import type { Rejections } from '../../runtime/rejections.ts';
 import type { ControllerDeps } from '../deps.ts';
 import { standing } from '../directory/accepted.ts';
 import { hibernatedStatus, memberVerdict } from './status.ts';
-import { scaleBack, wasScaledDown, workloadsIn } from './workloads.ts';
+import { scaleBack, type Workload, wasScaledDown, workloadsIn } from './workloads.ts';
 
 type GateDeps = Pick<ControllerDeps, 'client' | 'informers' | 'now'> & { readonly rejections: Rejections };
 
@@ -32,22 +35,31 @@ export async function unlessHibernating(
   reconcile: () => Promise<Outcome>,
   observe?: () => Promise<object>,
 ): Promise<Outcome> {
-  const consortium = hibernatingConsortium(deps, resource);
-  if (consortium) {
-    const verdict = memberVerdict(resource, consortium);
+  const verdict = verdictWhileStopped(deps, resource);
+  if (verdict) {
     const status = { ...hibernatedStatus(resource, verdict, deps.now()), ...(await observe?.()) };
     await deps.rejections.report(status, verdict);
     return { kind: 'done' };
   }
   const outcome = await reconcile();
-  await wake(deps, resource);
+  // A hibernation may have begun during the reconcile.
+  if (!verdictWhileStopped(deps, resource))
+    for (const workload of scaledDown(deps, resource)) await scaleBack(deps.client, workload);
   return outcome;
 }
 
-/** Deleting a hibernated Consortium starts no pod. */
-async function wake({ client, informers }: GateDeps, { metadata, spec }: MemberResource): Promise<void> {
-  const consortium = informers.consortiums.get({ name: spec.consortiumRef.name });
-  if (!consortium || isHibernating(consortium)) return;
-  for (const workload of workloadsIn(informers, metadata.namespace))
-    if (wasScaledDown(workload) && controllerOf(workload)?.uid === metadata.uid) await scaleBack(client, workload);
+/** Undefined if the resource may have pods. Deleting a hibernated Consortium starts none. */
+function verdictWhileStopped(deps: GateDeps, resource: MemberResource): Verdict | undefined {
+  const consortium = hibernatingConsortium(deps, resource);
+  if (consortium) return memberVerdict(resource, consortium);
+  const exists = deps.informers.consortiums.get({ name: resource.spec.consortiumRef.name }) !== undefined;
+  if (exists || scaledDown(deps, resource).length === 0) return undefined;
+  const { reason, message } = membershipFinding(resource, undefined)!;
+  return { kind: 'progressing', reason, message };
+}
+
+function scaledDown({ informers }: GateDeps, { metadata }: MemberResource): Workload[] {
+  return workloadsIn(informers, metadata.namespace).filter(
+    (workload) => wasScaledDown(workload) && controllerOf(workload)?.uid === metadata.uid,
+  );
 }
