@@ -41,7 +41,6 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
-    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -79,7 +78,6 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
-    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -117,7 +115,6 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
-    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -155,7 +152,6 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
-    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end
@@ -193,7 +189,6 @@ data:
     if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
       return health("Progressing", ready, "Reconciling")
     end
-    -- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
     if ready ~= nil and ready.status == "True" then
       return health("Healthy", ready, "Ready")
     end

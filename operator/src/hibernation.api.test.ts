@@ -1,5 +1,5 @@
 /** Hibernates and wakes one network. The cases continue from each other. */
-import { CONFIRM_HIBERNATION } from '@quorum-operator/common/api/hibernation.ts';
+
 import {
   CONSORTIUMS,
   HSMSIGNERS,
@@ -41,6 +41,7 @@ import { HOLD_FILE } from './controllers/quorum-node/build/geth-containers.ts';
 import { quorumNodeController } from './controllers/quorum-node/controller.ts';
 import { tesseraNodeController } from './controllers/tessera-node/controller.ts';
 import type { ControllerDeps } from './domain/deps.ts';
+import { CONFIRM_HIBERNATION } from './domain/hibernation/refusal.ts';
 import { ConsortiumLock, leaseName } from './domain/rollout/consortium-lock.ts';
 import { PairedStops } from './domain/rollout/paired-stops.ts';
 import { getCondition } from './runtime/conditions.ts';
@@ -269,10 +270,8 @@ it('keeps a deleted validator for its vote, and starts no pod when the Consortiu
 it('hibernates in Production only with the confirmation, and stays hibernated without it', WAIT, async () => {
   const name = `${consortium}p`;
   const network = testConsortium(name, ['alpha', 'bravo', 'charlie', 'delta']);
-  await client.create(CONSORTIUMS, {
-    ...network,
-    spec: { ...network.spec, environment: 'Production', hibernate: true },
-  });
+  Object.assign(network.spec, { environment: 'Production', hibernate: true });
+  await client.create(CONSORTIUMS, network);
   await expectReason(CONSORTIUMS, [name], 'HibernationNeedsConfirmation');
   expect((await client.get(CONSORTIUMS, { name }))?.status?.hibernation).toBeUndefined();
   await client.patch(CONSORTIUMS, { name }, { metadata: { annotations: { [CONFIRM_HIBERNATION]: name } } });

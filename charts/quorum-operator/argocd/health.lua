@@ -30,7 +30,6 @@ end
 if conditions["Reconciling"] ~= nil and conditions["Reconciling"].status == "True" then
   return health("Progressing", ready, "Reconciling")
 end
--- Hibernated is Healthy too: a sync waits for a Suspended resource, and would never finish.
 if ready ~= nil and ready.status == "True" then
   return health("Healthy", ready, "Ready")
 end

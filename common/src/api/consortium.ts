@@ -30,7 +30,6 @@ import {
 } from './common.ts';
 import type { KindDefinition } from './definition.ts';
 import { geth, networkId } from './geth.ts';
-import { hibernate, hibernationStatus } from './hibernation.ts';
 import { customResources } from './kinds.ts';
 import { nameRules } from './name-rules.ts';
 import { networkIdFollowsChain } from './network-id.ts';
@@ -354,6 +353,22 @@ const issuerRef = z
   })
   .optional()
   .describe("A cert-manager issuer that signs certificates instead of the organizations' own CAs.");
+
+const hibernate = z
+  .boolean()
+  .optional()
+  .describe(
+    "Stops all pods of the consortium in this cluster while true. Keys and volumes are kept. It is refused if validators in other clusters would lose their quorum. In Production, it requires annotation quorum-operator.io/confirm-hibernation with the Consortium's name.",
+  );
+
+const hibernationStatus = z
+  .object({
+    phase: z.enum(['Stopping', 'Stopped']).describe('Stopping while pods remain, and then Stopped.'),
+    since: text(64).describe('Time at which the hibernation began, RFC 3339.'),
+    waitingFor: text(1024).optional().describe('The pods and Jobs that must end before the next ones are stopped.'),
+  })
+  .optional()
+  .describe('Present from the start of a hibernation until the network wakes.');
 
 const specShape = z.strictObject({
   environment: environmentSchema.describe(

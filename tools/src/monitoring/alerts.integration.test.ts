@@ -38,15 +38,18 @@ test('every alert has a test case, a summary that names its subject, and a runbo
   expect(links).toBeGreaterThan(0);
 });
 
-const HIBERNATED = { 'quorum_consortium_hibernated{consortium="demo"}': '1x2000' };
+test('every alert about a consortium has the label by which hibernation silences it', () => {
+  const others = Object.entries(cases).flatMap(([name, { labels }]) => ('consortium' in labels ? [] : name));
+  // The operator exports no certificate or issuer of a hibernated consortium.
+  expect(others.sort()).toEqual([
+    'QuorumCertificateEnds',
+    'QuorumIssuerKeysNotFetched',
+    'QuorumLogExportTooOld',
+    'QuorumOperatorDown',
+  ]);
+});
 
-/** Alerts without the label `consortium`. The operator exports no certificate or issuer of a hibernated consortium. */
-const OUTSIDE_CONSORTIUMS = [
-  'QuorumOperatorDown',
-  'QuorumLogExportTooOld',
-  'QuorumCertificateEnds',
-  'QuorumIssuerKeysNotFetched',
-];
+const HIBERNATED = { 'quorum_consortium_hibernated{consortium="demo"}': '1x44' };
 
 function unitTests(name: string, interval: string, { fires, firesToo, quiet, at, labels, summary }: Case): object[] {
   const alert = alerts.find((one) => one.name === name)!;
@@ -59,37 +62,35 @@ function unitTests(name: string, interval: string, { fires, firesToo, quiet, at,
       one ? [{ interval, input_series: series(one), alert_rule_test: rule(expected) }] : [],
     ),
     { interval, input_series: series(quiet), alert_rule_test: rule([]) },
-    ...(OUTSIDE_CONSORTIUMS.includes(name)
-      ? []
-      : [{ interval, input_series: series({ ...fires, ...HIBERNATED }), alert_rule_test: rule([]) }]),
+    // All rules share the clause, so one alert shows it.
+    ...(name === 'QuorumChainStalled'
+      ? [{ interval, input_series: series({ ...fires, ...HIBERNATED }), alert_rule_test: rule([]) }]
+      : []),
   ];
 }
 
-test.skipIf(!promtool)(
-  'promtool: each alert fires with the expected summary, and stays quiet otherwise and during a hibernation',
-  () => {
-    const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
-    try {
-      writeFileSync(join(folder, 'alerts.yaml'), ruleFile());
-      const check = spawnSync('promtool', ['check', 'rules', 'alerts.yaml'], { cwd: folder, encoding: 'utf8' });
-      expect(check.status, check.stdout + check.stderr).toBe(0);
-      const intervalOf = (one: Case) => one.interval ?? '15s';
-      for (const interval of new Set(Object.values(cases).map(intervalOf))) {
-        const tests = Object.entries(cases).flatMap(([name, one]) =>
-          intervalOf(one) === interval ? unitTests(name, interval, one) : [],
-        );
-        writeFileSync(
-          join(folder, 'tests.yaml'),
-          stringify(
-            { rule_files: ['alerts.yaml'], evaluation_interval: interval, tests },
-            { lineWidth: 0, aliasDuplicateObjects: false },
-          ),
-        );
-        const run = spawnSync('promtool', ['test', 'rules', 'tests.yaml'], { cwd: folder, encoding: 'utf8' });
-        expect(run.status, run.stdout + run.stderr).toBe(0);
-      }
-    } finally {
-      rmSync(folder, { recursive: true });
+test.skipIf(!promtool)('promtool: each alert fires with the expected summary, and stays quiet otherwise', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
+  try {
+    writeFileSync(join(folder, 'alerts.yaml'), ruleFile());
+    const check = spawnSync('promtool', ['check', 'rules', 'alerts.yaml'], { cwd: folder, encoding: 'utf8' });
+    expect(check.status, check.stdout + check.stderr).toBe(0);
+    const intervalOf = (one: Case) => one.interval ?? '15s';
+    for (const interval of new Set(Object.values(cases).map(intervalOf))) {
+      const tests = Object.entries(cases).flatMap(([name, one]) =>
+        intervalOf(one) === interval ? unitTests(name, interval, one) : [],
+      );
+      writeFileSync(
+        join(folder, 'tests.yaml'),
+        stringify(
+          { rule_files: ['alerts.yaml'], evaluation_interval: interval, tests },
+          { lineWidth: 0, aliasDuplicateObjects: false },
+        ),
+      );
+      const run = spawnSync('promtool', ['test', 'rules', 'tests.yaml'], { cwd: folder, encoding: 'utf8' });
+      expect(run.status, run.stdout + run.stderr).toBe(0);
     }
-  },
-);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});

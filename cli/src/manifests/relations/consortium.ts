@@ -1,5 +1,4 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
-import { hibernationRefusal } from '@quorum-operator/common/api/hibernation.ts';
 import { hostedNamespaces } from '@quorum-operator/common/api/membership.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { gasHasPrice } from '@quorum-operator/common/ethereum/gas-price.ts';
@@ -12,6 +11,7 @@ import type { Observation } from '@quorum-operator/operator/controllers/consorti
 import { decideForks } from '@quorum-operator/operator/controllers/consortium/transitions/decide.ts';
 import { forkBlocks } from '@quorum-operator/operator/domain/consensus/forks.ts';
 import { decideClaims } from '@quorum-operator/operator/domain/directory/claims.ts';
+import { hibernationRefusal } from '@quorum-operator/operator/domain/hibernation/refusal.ts';
 import type { Problem } from '../problem.ts';
 import { type Applied, OPERATOR } from './applied.ts';
 import { error, type Fields, lastingProblems } from './findings.ts';

@@ -1,5 +1,5 @@
 import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
-import { hibernationMessage, hibernationRefusal, reportsServing } from '@quorum-operator/common/api/hibernation.ts';
+import { hibernationMessage, reportsServing } from '@quorum-operator/common/api/hibernation.ts';
 import { declaresValidators } from '@quorum-operator/common/api/validator-selection.ts';
 import { messageOf } from '@quorum-operator/common/base/error-message.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
@@ -7,6 +7,7 @@ import { KubeApiError, KubeConnectionError } from '@quorum-operator/common/kube/
 import { timestamp } from '../../base/timestamp.ts';
 import { declaredIdMismatch, networkIdInUse } from '../../domain/consensus/network-id.ts';
 import { ATTESTATIONS, attestationsCurrent } from '../../domain/directory/attestations.ts';
+import { hibernationRefusal } from '../../domain/hibernation/refusal.ts';
 import { hibernationVerdict } from '../../domain/hibernation/status.ts';
 import { inspect } from '../../domain/pki/inspect.ts';
 import { type DomainCondition, PROGRESS_CONDITION, reasons } from '../../domain/reasons/consortium.ts';

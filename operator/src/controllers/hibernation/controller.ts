@@ -1,5 +1,4 @@
 import type { Consortium, ConsortiumStatus } from '@quorum-operator/common/api/consortium.ts';
-import { hibernationRefusal } from '@quorum-operator/common/api/hibernation.ts';
 import { hostedNamespaces } from '@quorum-operator/common/api/membership.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { CONSORTIUMS, QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
@@ -11,6 +10,7 @@ import { type Key, type KubeObject, keyOf, keyString, type ResourceType } from '
 import { timestamp } from '../../base/timestamp.ts';
 import type { ControllerDeps } from '../../domain/deps.ts';
 import { listAccepted } from '../../domain/directory/accepted.ts';
+import { hibernationRefusal } from '../../domain/hibernation/refusal.ts';
 import { scaleDown, workloadsIn } from '../../domain/hibernation/workloads.ts';
 import type { ConsortiumLock } from '../../domain/rollout/consortium-lock.ts';
 import { HIBERNATION_STATUS } from '../../domain/status-writer.ts';

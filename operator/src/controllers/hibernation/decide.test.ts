@@ -18,6 +18,7 @@ const pod = (name: string, component: string, more: object = {}, phase = 'Runnin
   ({ kind: 'Pod', metadata: head(name, component, more), status: { phase } }) as Pod;
 const job = (name: string, ...types: string[]) =>
   ({
+    apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: head(name, 'backup'),
     status: { conditions: types.map((type) => ({ type, status: 'True' })) },

@@ -1,7 +1,8 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
+import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { expect, test } from 'vitest';
-import type { Consortium } from './consortium.ts';
-import { CONFIRM_HIBERNATION, hibernationRefusal, isHibernating } from './hibernation.ts';
-import type { QuorumNode } from './quorum-node.ts';
+import { CONFIRM_HIBERNATION, hibernationRefusal } from './refusal.ts';
 
 const addresses = (prefix: string, length: number) => Array.from({ length }, (_, at) => `0x${prefix}${at}`);
 
@@ -60,7 +61,7 @@ test.each([
 ])(
   'in Production with %i hosted and %i remote validators, confirmation %s gives %s',
   (hosted, remote, value, reason) => {
-    const metadata = { name: 'demo', annotations: value === undefined ? {} : { [CONFIRM_HIBERNATION]: value } };
+    const metadata = { name: 'demo', annotations: value === undefined ? undefined : { [CONFIRM_HIBERNATION]: value } };
     const production = { ...network(hosted, remote, { environment: 'Production' }), metadata };
     expect(hibernationRefusal(production)?.reason).toBe(reason);
   },
