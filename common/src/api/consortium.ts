@@ -354,6 +354,22 @@ const issuerRef = z
   .optional()
   .describe("A cert-manager issuer that signs certificates instead of the organizations' own CAs.");
 
+const hibernate = z
+  .boolean()
+  .optional()
+  .describe(
+    "Stops all pods of the consortium in this cluster while true. Keys and volumes are kept. It is refused if validators in other clusters would lose their quorum. In Production, it requires annotation quorum-operator.io/confirm-hibernation with the Consortium's name.",
+  );
+
+const hibernationStatus = z
+  .object({
+    phase: z.enum(['Stopping', 'Stopped']).describe('Stopping while pods remain, and then Stopped.'),
+    since: text(64).describe('Time at which the hibernation began, RFC 3339.'),
+    waitingFor: text(1024).optional().describe('The pods and Jobs that must end before the next ones are stopped.'),
+  })
+  .optional()
+  .describe('Present from the start of a hibernation until the network wakes.');
+
 const specShape = z.strictObject({
   environment: environmentSchema.describe(
     'Production (default) or Development. Development allows a single Kubernetes node, no backups, no attestations, images without a digest and keys in Secrets. The checklist reports these as Fail, marked as relaxed.',
@@ -404,6 +420,7 @@ const specShape = z.strictObject({
     .optional()
     .describe('Rollout settings for all nodes of the consortium.'),
   suspend: z.boolean().optional().describe('Suspends reconciliation while true. Nothing is deleted.'),
+  hibernate,
 });
 
 type Shape = z.output<typeof specShape>;
@@ -670,6 +687,7 @@ export const consortiumStatus = z.object({
     .optional()
     .describe('The organizations.'),
   departed,
+  hibernation: hibernationStatus,
   certificates: certificateStatuses,
   summary: text(256).optional().describe('One-line summary of the organizations and nodes.'),
 });

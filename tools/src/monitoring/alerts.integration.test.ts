@@ -38,6 +38,19 @@ test('every alert has a test case, a summary that names its subject, and a runbo
   expect(links).toBeGreaterThan(0);
 });
 
+test('every alert about a consortium has the label by which hibernation silences it', () => {
+  const others = Object.entries(cases).flatMap(([name, { labels }]) => ('consortium' in labels ? [] : name));
+  // The operator exports no certificate or issuer of a hibernated consortium.
+  expect(others.sort()).toEqual([
+    'QuorumCertificateEnds',
+    'QuorumIssuerKeysNotFetched',
+    'QuorumLogExportTooOld',
+    'QuorumOperatorDown',
+  ]);
+});
+
+const HIBERNATED = { 'quorum_consortium_hibernated{consortium="demo"}': '1x44' };
+
 function unitTests(name: string, interval: string, { fires, firesToo, quiet, at, labels, summary }: Case): object[] {
   const alert = alerts.find((one) => one.name === name)!;
   const series = (of: Case['fires']) => Object.entries(of).map(([one, values]) => ({ series: one, values }));
@@ -49,6 +62,10 @@ function unitTests(name: string, interval: string, { fires, firesToo, quiet, at,
       one ? [{ interval, input_series: series(one), alert_rule_test: rule(expected) }] : [],
     ),
     { interval, input_series: series(quiet), alert_rule_test: rule([]) },
+    // All rules share the clause, so one alert shows it.
+    ...(name === 'QuorumChainStalled'
+      ? [{ interval, input_series: series({ ...fires, ...HIBERNATED }), alert_rule_test: rule([]) }]
+      : []),
   ];
 }
 

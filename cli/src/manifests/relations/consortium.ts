@@ -11,6 +11,7 @@ import type { Observation } from '@quorum-operator/operator/controllers/consorti
 import { decideForks } from '@quorum-operator/operator/controllers/consortium/transitions/decide.ts';
 import { forkBlocks } from '@quorum-operator/operator/domain/consensus/forks.ts';
 import { decideClaims } from '@quorum-operator/operator/domain/directory/claims.ts';
+import { hibernationRefusal } from '@quorum-operator/operator/domain/hibernation/refusal.ts';
 import type { Problem } from '../problem.ts';
 import { type Applied, OPERATOR } from './applied.ts';
 import { error, type Fields, lastingProblems } from './findings.ts';
@@ -40,6 +41,7 @@ export async function consortiumProblems(applied: Applied, consortium: Consortiu
     nodes: [],
   };
   const { findings, genesis } = decide(observation as Observation);
+  const refusal = hibernationRefusal(consortium);
   const source = consortium.spec.genesis.import?.configMapRef;
   return [
     ...claims.flatMap(({ finding, organization }) => {
@@ -48,6 +50,7 @@ export async function consortiumProblems(applied: Applied, consortium: Consortiu
       return error(finding.reason, field, finding.message);
     }),
     ...lastingProblems(findings, FIELDS),
+    ...(refusal ? [error(refusal.reason, 'spec.hibernate', refusal.message)] : []),
     ...(imported?.kind === 'missing' && source && informers.of(CONFIGMAPS).get(source)
       ? [error('GenesisSourceNotFound', 'spec.genesis.import.configMapRef', imported.message)]
       : []),
