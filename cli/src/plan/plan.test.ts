@@ -323,6 +323,16 @@ describe('restarts', () => {
     expect(inSection(result, 'restarts')).toEqual(expected);
   });
 
+  test('a hibernation is dangerous and restarts no pod, and waking is safe', async () => {
+    const hibernate: Edit = (n) => n.set('demo', { hibernate: true });
+    const stops = await plan((n) => [hibernate(n), n.set('bravo-member', { image: 'quorum:2' })]);
+    const wakes = await plan((n) => n.set('demo', { hibernate: false }), hibernate);
+    expect([stops, wakes].map((one) => [one.outcome, ...inSection(one, 'restarts')])).toEqual([
+      ['Dangerous', 'Hibernated demo'],
+      ['Safe', 'Wakes demo'],
+    ]);
+  });
+
   test('says that signing stops when the last node drops its signerRef', async () => {
     const result = await plan((n) => n.set('alpha-member', { signerRef: undefined }));
     expect(inSection(result, 'restarts')).toEqual(['Restart alpha-member', 'SigningStops alpha-signer']);

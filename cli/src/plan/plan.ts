@@ -3,6 +3,7 @@ import type { Tolerance } from '../manifests/weigh.ts';
 import { differingPaths, pathText } from './differences.ts';
 import { type Effect, listed, type Plan, SECTIONS } from './effect.ts';
 import type { Comparison } from './effects/comparison.ts';
+import { hibernationEffects } from './effects/hibernation.ts';
 import { lossEffects } from './effects/losses.ts';
 import { permissionEffects } from './effects/permissions.ts';
 import { prunedEffects } from './effects/pruned.ts';
@@ -47,6 +48,7 @@ export async function planChanges(
     ...(await volumeEffects(comparison, baseline.cluster)),
     ...[...votes.values()].flatMap((election) => election.effects),
     ...transitionEffects(comparison),
+    ...hibernationEffects(comparison),
     ...restartEffects(comparison, votes),
     ...signingEffects(comparison),
     ...(await permissionEffects(comparison)),

@@ -41,7 +41,11 @@ export async function consortiumProblems(applied: Applied, consortium: Consortiu
     nodes: [],
   };
   const { findings, genesis } = decide(observation as Observation);
-  const refusal = hibernationRefusal(consortium);
+  const nodes = informers.of(QUORUMNODES).list();
+  const refusal = hibernationRefusal(
+    consortium,
+    nodes.filter(({ spec }) => spec.consortiumRef.name === consortium.metadata.name),
+  );
   const source = consortium.spec.genesis.import?.configMapRef;
   return [
     ...claims.flatMap(({ finding, organization }) => {

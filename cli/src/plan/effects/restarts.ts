@@ -16,6 +16,7 @@ import type { Settled } from '../model/network.ts';
 import type { Workload } from '../model/workloads.ts';
 import { counterpart, networkOf } from '../revision.ts';
 import type { Comparison } from './comparison.ts';
+import { hibernates } from './hibernation.ts';
 import { restartCauses } from './restart-causes.ts';
 import { signersPausedBy } from './signing.ts';
 import type { Election } from './votes.ts';
@@ -51,7 +52,7 @@ export function restartEffects(comparison: Comparison, sets: Sets): Effect[] {
       `Pods may restart for edits that were held back while these were stalled or suspended: ${listed(released)}.`,
     );
   const own = [...after.workloads].flatMap(([title, workload]) => {
-    const earlier = before.workloads.get(title);
+    const earlier = hibernates(after, networkOf(workload.owner)) ? undefined : before.workloads.get(title);
     return (earlier && restartOf(comparison, sets, earlier, workload)) ?? [];
   });
   const stages = Object.keys(STAGES);
