@@ -102,7 +102,7 @@ describe.skipIf(!runsSlowScenarios() || !hasGoQuorum() || !isLocal())(
         { length: (await head()) - from + 1 },
         (_, index) => `0x${(from + index).toString(16)}`,
       );
-      const times = [];
+      const times: number[] = [];
       for (const block of blocks)
         times.push(
           Number(

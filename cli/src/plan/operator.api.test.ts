@@ -45,7 +45,7 @@ const EDITS: Record<string, Edit> = {
   contact: (network, _, count) =>
     Object.assign(network.consortium.spec.organizations[2], { contact: `${count}@example.com` }),
   jurisdiction: (network, pick, count) =>
-    Object.assign(pick(network.consortium.spec.organizations.slice(0, 2)), { jurisdictions: [`eu-${count}`] }),
+    Object.assign(pick<object>(network.consortium.spec.organizations.slice(0, 2)), { jurisdictions: [`eu-${count}`] }),
   'distant transition': (network, _, count) =>
     network.set(network.name, { transitions: [transitionAt(1_000_000 + count)] }),
   policy: (network, pick, count) => network.named(pick(SIGNERS)).spec.policies[0].roles.push(`role-${count}`),
@@ -140,7 +140,7 @@ async function apply(network: Manifests): Promise<string[]> {
     const reply = await until(
       async () => {
         const sent = await api.apply(manifest);
-        return sent.status !== 404 && sent;
+        return sent.status === 404 ? undefined : sent;
       },
       `the namespace of ${titleOf(manifest)} exists`,
       60_000,

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { NO_PRUNE_MARKS } from '@quorum-operator/common/api/marks.ts';
+import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { describe, expect, test } from 'vitest';
 import { examples } from '../../test/manifests/examples.ts';
@@ -28,7 +29,7 @@ const inSection = ({ effects }: Plan, ...sections: Effect['section'][]): string[
   effects
     .filter(({ section }) => sections.includes(section))
     .map(({ reason, resource }) => `${reason} ${resource?.split(/[ /]/).at(-1)}`);
-const detailsOf = ({ effects }: Plan, reason: string) =>
+const detailsOf = ({ effects }: Plan, reason: string): Manifest[] =>
   effects.filter((one) => one.reason === reason).map(({ details }) => details);
 const annotate = (network: Manifests, name: string, key: string, value: string) =>
   Object.assign(network.named(name).metadata, { annotations: { [`quorum-operator.io/${key}`]: value } });

@@ -1,6 +1,6 @@
 import { QUORUMNODES } from '@quorum-operator/common/api/resources.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
-import type { ConsensusMethod, NodeStatus, TesseraStatus } from '@quorum-operator/common/contracts/status.ts';
+import type { ConsensusMethod, NodeStatus } from '@quorum-operator/common/contracts/status.ts';
 import { GatewayClient, type GatewayTarget } from '../../src/domain/gateway-client/client.ts';
 import type { Informers } from '../../src/domain/informers.ts';
 import { nodeStatus } from '../quorum-node/testing.ts';
@@ -78,7 +78,7 @@ export class StandInChains extends GatewayClient {
     }
   }
 
-  override async tesseraStatus(): Promise<TesseraStatus> {
+  override async tesseraStatus() {
     return tesseraSidecarStatus({ state: 'reachable' });
   }
 

@@ -35,7 +35,11 @@ export const STAND_IN_KEY: string = generateKeyPairSync('ed25519')
 export function standInService(resource: QuorumNode | TesseraNode): Service {
   const digest = hash('sha256', keyString(keyOf(resource)), 'buffer');
   const ip = `10.${digest[0]}.${digest[1]}.${digest[2]}`;
-  const spec = { type: resource.spec.exposure?.type, clusterIP: ip, ports: [{ nodePort: digest.readUInt16BE(3) }] };
+  const spec = {
+    type: resource.spec.exposure?.type,
+    clusterIP: ip,
+    ports: [{ port: 1, nodePort: digest.readUInt16BE(3) }],
+  };
   return {
     apiVersion: 'v1',
     kind: 'Service',
