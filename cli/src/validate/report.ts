@@ -24,7 +24,7 @@ export interface Report {
 
 const NEEDS_CLUSTER: readonly string[] = [
   'Changes to a running network: immutable fields, removed keys and the height of the chain. Use plan.',
-  "The cluster's admission policies, including the chart's, its quotas, and names that other objects have taken.",
+  "The cluster's admission policies, including the chart's, its quotas, and names and exposed hosts that other objects have taken.",
   "The operator's configuration, such as its default images and the hosts from which it may fetch keys.",
   'Keys, images, HSMs, vaults, databases and identity providers.',
 ];
