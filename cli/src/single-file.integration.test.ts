@@ -171,6 +171,13 @@ test('validate evaluates the rules without a cluster, and the licences of its li
   expect(licences).toMatch(/^@marcbachmann\/cel-js \S+: MIT$[\s\S]+^ajv \S+: MIT$/m);
 });
 
+test("plan describes a new signer's permissions without a cluster", () => {
+  const [base, head] = ['one-node', 'one-signer'].map((name) => join(root, `examples/${name}.yaml`));
+  const { status, stdout } = run('plan', '-f', head!, '--base', base!, '-o', 'json');
+  expect(status).toBe(4);
+  expect(JSON.parse(stdout).effects).toContainEqual(expect.objectContaining({ reason: 'unlimited_access' }));
+});
+
 test('checklist verify works without a cluster', () => {
   const page = join(folder, 'page.html');
   writeFileSync(page, renderHtml(buildView(report(), new Date())) + unsignedFooter);

@@ -34,7 +34,7 @@ test.each(NAMES)('Markdown has the name %s only inside code spans', (name) => {
   const markdown = renderMarkdown(planWith(name));
   const outside = markdown.replace(/(?<!`)(`+)(?!`).*?(?<!`)\1(?!`)/g, '').replace(/^(#+|-) /gm, '');
   expect(markdown).toContain(name.split(' ')[0]);
-  expect(outside).toMatch(/^[\w\s.,:]+$/);
+  expect(outside).toMatch(/^[\w\s.,:)]+$/);
   expect(outside).not.toMatch(/www|tada/);
 });
 

@@ -71,9 +71,11 @@ export function renderMarkdown(plan: Plan): string {
  * `:emoji:` and URLs into mentions and links after it has parsed the Markdown.
  */
 function asText(text: string): string {
-  const isPlain = (word: string): boolean => /^["'(]*[a-zA-Z0-9][a-zA-Z0-9'-]*["'),.:;]*$/.test(word);
-  const words = printable(text).split(/\s+/).filter(Boolean);
-  return words.map((word) => (isPlain(word) ? word : codeSpan(word))).join(' ');
+  const wordText = (word: string): string => {
+    const [, opening, core = '', closing] = /^(["'(]*)(.*?)(["'),.:;]*)$/s.exec(word)!;
+    return /^([a-z0-9][a-z0-9'-]*)?$/i.test(core) ? word : `${opening}${codeSpan(core)}${closing}`;
+  };
+  return printable(text).split(/\s+/).filter(Boolean).map(wordText).join(' ');
 }
 
 function codeSpan(text: string): string {
