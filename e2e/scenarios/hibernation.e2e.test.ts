@@ -45,6 +45,10 @@ describe.skipIf(!runsClosingCheck())('hibernation (QUORUM_NIGHTLY=1, GOQUORUM_BI
     (await getItems<Pod>(cluster, ['pods', ...OURS])).filter(({ status }) => status?.phase !== 'Succeeded');
   const onMember = <T>(method: string, ...params: unknown[]) =>
     callNode<T>(cluster, EXAMPLE_NETWORK, MEMBER, method, params);
+  const observedPasses = async () =>
+    (await getJson<ChecklistReport>(cluster, ['checklistreport', CONSORTIUM])).controls.flatMap(({ id, scopes }) =>
+      scopes.some(({ verdict, maxAgeSeconds }) => verdict === 'Pass' && maxAgeSeconds > 0) ? id : [],
+    );
 
   async function untilHibernated(): Promise<void> {
     const reasons = async () =>
@@ -88,10 +92,6 @@ describe.skipIf(!runsClosingCheck())('hibernation (QUORUM_NIGHTLY=1, GOQUORUM_BI
     await untilHibernated();
     for (const { metadata, status } of await nodes()) expect(status?.lastStop?.exitCode, metadata.name).toBe(0);
 
-    const observedPasses = async () =>
-      (await getJson<ChecklistReport>(cluster, ['checklistreport', CONSORTIUM])).controls.flatMap(({ id, scopes }) =>
-        scopes.some(({ verdict, maxAgeSeconds }) => verdict === 'Pass' && maxAgeSeconds > 0) ? id : [],
-      );
     await expect.poll(observedPasses, POLL).toEqual([]);
     expect(await warnings()).toEqual([]);
     const status = await quorum(cluster, 'status', '-A', '--exit-code');
@@ -120,7 +120,9 @@ describe.skipIf(!runsClosingCheck())('hibernation (QUORUM_NIGHTLY=1, GOQUORUM_BI
     const restarts = (await runningPods()).flatMap(({ status }) => status?.containerStatuses ?? []);
     expect(restarts.filter(({ restartCount }) => restartCount > 0).map(({ name }) => name)).toEqual([]);
     expect(await readPayloads(alice, [digest])).toEqual(['before the night']);
-    expect(await warnings()).toEqual([]);
+    await expect.poll(observedPasses, POLL).toContain('host.hardened');
+    // A gateway that starts before its database verifies the audit log later.
+    expect((await warnings()).filter((warning) => !warning.includes('logs.backup'))).toEqual([]);
   }, 480_000);
 
   test('mines a payment that was pending once after waking', async () => {

@@ -4,7 +4,6 @@ import type {
   ScopeVerdict,
 } from '@quorum-operator/common/api/checklist-report.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
-import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import {
   CHECKLISTREPORTS,
   CONSORTIUMS,
@@ -34,7 +33,7 @@ import { clearRejected } from './clear-rejected.ts';
 import { MAX_AGE } from './control.ts';
 import { evaluate, type Row } from './evaluate.ts';
 import { causeEventsOf, eventsOf } from './events.ts';
-import { afterWaking, withoutObservations } from './hibernated.ts';
+import { Hibernations, withoutObservations } from './hibernated.ts';
 import { checklistMetrics } from './metrics.ts';
 import type { Observations, ReplicaObservation } from './observations.ts';
 import { observe } from './observe/gather.ts';
@@ -130,6 +129,7 @@ export class Checklist {
   readonly #probeResults: ProbeResults;
   readonly #ingressProbe: IngressProbe;
   readonly #enforcement = new Enforcement();
+  readonly #hibernations = new Hibernations();
   readonly #options: ChecklistOptions;
   /** Latest report per consortium, with one row per object. The stored report may merge rows. */
   readonly #latest = new Map<string, ChecklistReportContent>();
@@ -150,6 +150,7 @@ export class Checklist {
     this.#latest.delete(consortium);
     this.#firstReconciledAt.delete(consortium);
     this.#ingressProbe.forget(consortium);
+    this.#hibernations.forget(consortium);
     return { kind: 'done' };
   }
 
@@ -163,19 +164,19 @@ export class Checklist {
     const rejections = new ChecklistRejections();
     const specs = this.#specVersions(consortium);
     const read = await (this.#options.observe ?? observe)(this.#deps, this.#readings, this.#probeResults, consortium);
-    const hibernates = isHibernating(consortium);
-    if (hibernates) this.#ingressProbe.forget(name);
-    const observed = hibernates ? read : await this.#probe(read, rejections);
+    const hibernation = this.#hibernations.cause(consortium, read);
+    if (hibernation) this.#ingressProbe.forget(name);
+    const observed = hibernation ? read : await this.#probe(read, rejections);
     const live = await this.#deps.client.get(CHECKLISTREPORTS, { name });
     const found = evaluate(observed);
     const before = this.#latest.get(name) ?? (live && expandMergedRows(live, found));
-    const known = hibernates ? withoutObservations(found, name) : afterWaking(found, name, before);
+    const known = hibernation ? withoutObservations(found, hibernation) : found;
     const rows = withPending(known, before, observed.now, observed.policyBreach?.at);
     const clusterId = this.#deps.informers.of(NAMESPACES).get({ name: 'kube-system' })?.metadata.uid;
     const network = describeNetwork(consortium, observed, { operator: this.#deps.config, clusterId });
-    await this.#writeReport(consortium, { ...reportOf(rows, observed.now, before), network }, { live, before }).catch(
-      rejections.record,
-    );
+    const report = { ...reportOf(rows, observed.now, before), network };
+    if (!hibernation) this.#emitChanges(consortium, before, report);
+    await this.#writeReport(consortium, report, live).catch(rejections.record);
     await this.#writeStatuses(consortium, observed, rows, specs, rejections);
     this.#readings.endRound();
     return {
@@ -260,17 +261,23 @@ export class Checklist {
     }
   }
 
+  #emitChanges(
+    consortium: Consortium,
+    before: ChecklistReportContent | undefined,
+    report: ChecklistReportContent,
+  ): void {
+    for (const { scope, note } of [...causeEventsOf(before, report), ...eventsOf(verdictChanges(before, report))])
+      this.#deps.events.event(scope === undefined ? consortium : this.#objectOf(consortium, scope), note);
+  }
+
   async #writeReport(
     consortium: Consortium,
     report: ChecklistReportContent,
-    { live, before }: { live: ChecklistReport | undefined; before: ChecklistReportContent | undefined },
+    live: ChecklistReport | undefined,
   ): Promise<void> {
     const { name, uid } = consortium.metadata;
-    const { client, events, now } = this.#deps;
+    const { client, now } = this.#deps;
     this.#latest.set(name, report);
-    const changes = [...causeEventsOf(before, report), ...eventsOf(verdictChanges(before, report))];
-    for (const { scope, note } of isHibernating(consortium) ? [] : changes)
-      events.event(scope === undefined ? consortium : this.#objectOf(consortium, scope), note);
     // A report dated in the future by a fast clock must not suspend the heartbeat.
     const age = Math.abs(now().getTime() - Date.parse(live?.generatedAt ?? '')) / 1000;
     const stored = storable(report);

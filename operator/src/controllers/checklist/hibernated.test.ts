@@ -1,8 +1,9 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { expect, it } from 'vitest';
 import { NOW, passingObservations } from '../../../test/checklist/testing.ts';
 import { evaluate } from './evaluate.ts';
-import { causeEventsOf } from './events.ts';
-import { afterWaking, withoutObservations } from './hibernated.ts';
+import { Hibernations, withoutObservations } from './hibernated.ts';
+import type { Observations } from './observations.ts';
 import { reportOf, statusOf, withPending } from './report.ts';
 
 it('keeps no Pass that rests on an observation, not even from the previous report, and gives one cause', () => {
@@ -15,14 +16,16 @@ it('keeps no Pass that rests on an observation, not even from the previous repor
   expect(causes).toHaveLength(1);
 });
 
-it('warns of a missing pod only from the second round after waking', () => {
-  const observed = passingObservations();
-  const nodes = observed.nodes.map((node) => ({ ...node, pod: { at: NOW, error: 'the pod does not exist' } }));
-  const rows = evaluate({ ...observed, nodes });
-  const asleep = reportOf(withoutObservations(rows, 'demo'), NOW);
-  const first = reportOf(afterWaking(rows, 'demo', asleep), NOW, asleep);
-  const second = reportOf(afterWaking(rows, 'demo', first), NOW, first);
-  const warns = (...reports: Parameters<typeof causeEventsOf>) =>
-    causeEventsOf(...reports).some(({ note }) => note.type === 'Warning');
-  expect([warns(asleep, first), warns(first, second)]).toEqual([false, true]);
+it('waits for missing pods after a hibernation, until they have started or five minutes have passed', () => {
+  const running = passingObservations();
+  const nodes = running.nodes.map((node) => ({ ...node, pod: { at: NOW, error: 'the pod does not exist' } }));
+  const missing = (seconds: number) => ({ ...running, nodes, now: new Date(NOW.getTime() + seconds * 1000) });
+  const awake = { metadata: { name: 'demo' }, spec: {} } as Consortium;
+  const causes = (...rounds: Observations[]) => {
+    const hibernations = new Hibernations();
+    hibernations.cause({ ...awake, status: { hibernation: { phase: 'Stopped', since: '' } } }, missing(0));
+    return rounds.map((observed) => hibernations.cause(awake, observed) !== undefined);
+  };
+  expect(causes(missing(299), missing(300))).toEqual([true, false]);
+  expect(causes(missing(1), running, missing(2))).toEqual([true, false, false]);
 });

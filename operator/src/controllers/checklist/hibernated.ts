@@ -1,16 +1,44 @@
-import type { ChecklistReportContent } from '@quorum-operator/common/api/checklist-report.ts';
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import { unknown } from './control.ts';
 import type { Row } from './evaluate.ts';
+import type { Observations } from './observations.ts';
+import { isTransient, podsOf } from './transient.ts';
 
-const causeOf = (consortium: string): string => `Consortium ${consortium} is hibernated`;
+/** Time after a hibernation in which pods may still be starting. */
+const WAKING_MS = 300_000;
+
+/** Tracks the time in which a consortium's pods cannot be checked: a hibernation, and their start after it. */
+export class Hibernations {
+  /** Time of the last round during a hibernation, in Unix milliseconds, by consortium. */
+  readonly #lastRound = new Map<string, number>();
+
+  /** Returns why the pods cannot be checked, or undefined if they can. */
+  cause(consortium: Consortium, { now, nodes, tesseras, signers }: Observations): string | undefined {
+    const { name } = consortium.metadata;
+    if (isHibernating(consortium)) {
+      this.#lastRound.set(name, now.getTime());
+      return `Consortium ${name} is hibernated`;
+    }
+    const pods = [...nodes, ...tesseras, ...signers].flatMap(podsOf);
+    const isStarting = pods.some((one) => one.pod === undefined || 'error' in one.pod || isTransient(one));
+    if (isStarting && now.getTime() - (this.#lastRound.get(name) ?? 0) < WAKING_MS)
+      return `Consortium ${name} is waking`;
+    this.forget(name);
+    return undefined;
+  }
+
+  forget(consortium: string): void {
+    this.#lastRound.delete(consortium);
+  }
+}
 
 /**
  * Makes every verdict that rests on an observation unknown. Without pods, a control could pass for lack of anything to
  * check, or fail for the stop itself. Controls that depend only on declarations and dates keep their verdicts.
  */
-export function withoutObservations(rows: readonly Row[], consortium: string): Row[] {
-  const message = causeOf(consortium);
-  const verdict = unknown(message, 'Set spec.hibernate of the Consortium to false.');
+export function withoutObservations(rows: readonly Row[], message: string): Row[] {
+  const verdict = unknown(message, 'The control is checked again once the network has woken.');
   return rows.map((row) => {
     const { verdict: name, unknown: isUnknown, observedAt, relaxed } = row.verdict;
     const isDeclared = observedAt === undefined && (name === 'NotApplicable' || relaxed);
@@ -18,10 +46,4 @@ export function withoutObservations(rows: readonly Row[], consortium: string): R
       ? row
       : { ...row, verdict, causes: [{ message }] };
   });
-}
-
-/** In the first round after a hibernation, pods may not exist yet. As in a new network, that causes no warning. */
-export function afterWaking(rows: Row[], consortium: string, before: ChecklistReportContent | undefined): Row[] {
-  if (!before?.causes?.some(({ message }) => message === causeOf(consortium))) return rows;
-  return rows.map((row) => (row.verdict.unknown ? { ...row, verdict: { ...row.verdict, pending: true } } : row));
 }
