@@ -22,7 +22,7 @@ const job = (name: string, ...types: string[]) =>
     kind: 'Job',
     metadata: head(name, 'backup'),
     status: { conditions: types.map((type) => ({ type, status: 'True' })) },
-  }) as Job;
+  }) as unknown as Job;
 
 function step(input: Partial<HibernationInput>): Record<string, string[]> {
   const empty = { jobs: [], workloads: [], pods: [], validators: [], tenantNamespaces: new Set(['tenant']) };
