@@ -224,7 +224,14 @@ it('continues a rollout that a hibernation longer than its deadline interrupted'
   expect(held.spec?.holderIdentity).toBe(`${namespace}/${MEMBER}`);
   await restartOperator(NEW_IMAGE);
 
+  // Without a pod, the member keeps the lock, whose time starts the deadline.
+  await kubelet.stop();
+  const woken = Date.now();
   await hibernate(false);
+  await expect.poll(async () => (await ready(QUORUMNODES, MEMBER))?.reason, WAIT).not.toBe('Hibernated');
+  expect((await get(QUORUMNODES, MEMBER))?.status?.rollout?.phase).toBe('Restarting');
+  expect(Date.parse(String((await client.get(LEASES, lease))?.spec?.acquireTime))).toBeGreaterThanOrEqual(woken);
+  kubelet = new Kubelet(client, namespace, SETS);
   await expect.poll(() => Promise.all(NODES.map(imageOf)), WAIT).toEqual(NODES.map(() => NEW_IMAGE));
   await expectReason(QUORUMNODES, NODES, 'Serving');
 });
