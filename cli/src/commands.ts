@@ -21,6 +21,7 @@ export const commands: readonly { name: string; summary: string; load(): Promise
       'List declared, active and sealing validators',
       async () => (await import('./validators/command.ts')).validators,
     ],
+    ['tenants', 'List tenants and their use of the host', async () => (await import('./tenants/command.ts')).tenants],
     ['proxy', 'Run a local JSON-RPC proxy for Ethereum tools', async () => (await import('./proxy/command.ts')).proxy],
     [
       'logs',

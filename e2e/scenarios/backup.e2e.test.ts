@@ -10,7 +10,7 @@ import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { BREAK_GLASS, declareEmergency, endEmergency, RESPONDER } from '../src/scenario/break-glass.ts';
-import { Bucket } from '../src/scenario/bucket.ts';
+import { BUCKET_DESTINATION, Bucket } from '../src/scenario/bucket.ts';
 import { confirmDeletion } from '../src/scenario/confirm-deletion.ts';
 import { callGeth } from '../src/scenario/geth-rpc.ts';
 import { killPod } from '../src/scenario/kill-pod.ts';
@@ -316,7 +316,7 @@ describe.skipIf(!hasCluster() || !isLocal())('backup and restore', () => {
       const created = backup(name, 'none');
       const contents = ['NodeKeys', 'Genesis', 'Authority'];
       await applyManifests(cluster, [
-        { ...created, spec: { ...created.spec, contents, destination: bucket.destination } },
+        { ...created, spec: { ...created.spec, contents, destination: BUCKET_DESTINATION } },
       ]);
       await expect
         .poll(async () => (await condition('Ready', name))?.message, { timeout: 240_000, interval: 1_000 })

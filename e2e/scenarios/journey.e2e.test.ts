@@ -30,9 +30,9 @@ import { CHROMIUM, Tab } from '../src/page/tab.ts';
 import { balanceOf, runsClosingCheck } from '../src/scenario/closing-check.ts';
 import { type Customer, LOGIN_HOST, LOGIN_PASSWORD, startCustomer } from '../src/scenario/journey-customer.ts';
 import {
+  addCustomer,
   allowIssuerHosts,
   createCustomerSecrets,
-  fillInCustomer,
   startForwarder,
 } from '../src/scenario/journey-provider.ts';
 import { OFFICE } from '../src/scenario/office.ts';
@@ -43,13 +43,14 @@ import { callNode } from '../src/scenario/small-network.ts';
 import { assignBalancer } from '../src/scenario/traefik.ts';
 
 const PAGE = 'tenants.md';
+const [INSTALL, UPGRADE] = blocksUnder(PAGE, 'Start a provider', 'sh');
 const PROVIDER = { name: 'shared', organization: 'provider' };
 const SOON = { timeout: 180_000, interval: 1_000 };
 const ROLES = { adele: 'signer-admin', boris: 'signer-admin', carla: 'signer-admin', paula: 'payer', anna: 'approver' };
 const NAMES = { paula: 'Paula (Payables)', anna: 'Anna (Treasury)' };
 const SIGNER = ['hsmsigner/signer', '-n', 'shared-acme'];
 const PAYEE = { name: 'Example Freight', address: getAddress(id('Example Freight').slice(0, 42)) };
-/** Hardhat's first account. Its first contract has the token's address in the customer's file. */
+/** Hardhat's first account. Its first contract has the token's address in the customer's entry. */
 const ISSUER = Wallet.fromPhrase(`${'test '.repeat(11)}junk`);
 const TOKEN = getCreateAddress({ from: ISSUER.address, nonce: 0 });
 const EURT = 1_000_000;
@@ -101,17 +102,16 @@ describe.skipIf(!canRun)(
       env = await userEnvironment(cluster, home);
       ca = await createCa({ commonName: 'stand-in for a public CA', now: new Date(), days: 365 });
       await allowIssuerHosts(cluster, [LOGIN_HOST]);
-      await shell('kubectl apply -f examples/tenants/provider.yaml', env);
+      await shell(INSTALL!, env);
       customer = await startCustomer(stack, cluster, ca, ROLES);
-      await shell('kubectl wait quorumnodes --all -n shared-provider --for=condition=Ready --timeout=6m', env);
     });
     afterAll(() => stack.disposeAsync());
 
-    test('the provider applies one file, gives consent, and has a link and a PIN to send', async () => {
-      await fillInCustomer(home);
-      await shell(commandsUnder(PAGE, 'Add a customer in Production').replaceAll('examples/tenants', home), env);
+    test('the provider adds one entry, and has a link and a PIN to send', async () => {
+      await addCustomer(join(home, 'shared.yaml'));
+      await shell(UPGRADE!, env);
       await createCustomerSecrets(cluster, ca);
-      await shell(commandsUnder(PAGE, 'Give consent').replaceAll(/,"globex"| globex/g, ''), env);
+      await shell(commandsUnder(PAGE, 'Add tenants').replace(' globex', ''), env);
       await assignBalancer(cluster, 'shared-acme', 'signer-rpc-external', OFFICE.balancer);
       const printed = await shell(commandsUnder(PAGE, 'Hand over to the customer'), env);
       const link = printed.trim().split('\n').at(-1)!;

@@ -3,8 +3,8 @@
  * Then breaks and repairs the controls that need several Kubernetes nodes or Production settings.
  */
 import { existsSync } from 'node:fs';
-import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { appendFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { REQUEST_ANNOTATION } from '@quorum-operator/common/api/backup.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
@@ -34,7 +34,7 @@ import { type NodeAgents, readyNodeAgents, restrictNodeAgents } from '../src/sce
 import { DATABASE_NAMESPACE, labelledSpec } from '../src/scenario/payload-database.ts';
 import { DEPLOYMENT_SIGNERS, KUBE_NODES, TESSERA } from '../src/scenario/production.ts';
 import { addTenant, followGuide, runStep, sendFirstTransaction } from '../src/scenario/production-guide.ts';
-import { openPlatform } from '../src/scenario/production-platform.ts';
+import { openPlatform, type Platform } from '../src/scenario/production-platform.ts';
 import { restrictedContainer, restrictedPod } from '../src/scenario/restricted-pod.ts';
 import { conditionOf } from '../src/scenario/tessera-nodes.ts';
 
@@ -46,6 +46,7 @@ const podOf = (node: string, organization: string) => [`${node}-0`, '-n', organi
 const WITH_PODS = ['alpha-member', ...ORGANIZATIONS.map((name) => `${name}-validator`), TESSERA, ...DEPLOYMENT_SIGNERS];
 
 describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_BIN, SoftHSM, root on Linux)', () => {
+  let platform: Platform;
   let cluster: Cluster;
 
   const kubectl = async (...args: string[]) => (await cluster.kubectl(args)).stdout;
@@ -64,11 +65,14 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   beforeAll(async () => {
     await remove();
     const output = consoleOutput();
-    const platform = await openPlatform(CLUSTER_NAME, GOQUORUM_BIN!, output);
+    platform = await openPlatform(CLUSTER_NAME, GOQUORUM_BIN!, output);
     cluster = platform.cluster;
     await followGuide(platform, output);
   }, 1_500_000);
-  afterAll(remove);
+  afterAll(async () => {
+    if (QUORUM_E2E_KEEP !== '1') await platform?.bucket.close().catch(() => undefined);
+    await remove();
+  });
 
   async function expectNoFailingControl(names: readonly string[]) {
     // An object that is missing from the report has no failing row either, so check that all are present.
@@ -84,6 +88,15 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     await expectNoFailingControl(WITH_PODS);
     await runStep(cluster, '9. Read the checklist');
   }, 700_000);
+
+  test("the bucket has every organization's verified backup, with alpha's chain data", async () => {
+    for (const name of ORGANIZATIONS) {
+      const folder = join(platform.bucket.folder, CONSORTIUM, name, 'nightly');
+      const files = (await readdir(folder, { recursive: true })).map((path) => basename(path));
+      expect(files).toEqual(expect.arrayContaining(['backup.tar.gz.age', 'verified.json']));
+      expect(files.includes('chain.tar.gz.age'), name).toBe(name === 'alpha');
+    }
+  });
 
   test("the collectors deliver the operator's and gateways' logs without gaps, even after being killed", async () => {
     const keys = await getField(cluster, ['hsmsigners', '-A'], '{.items[*].status.service.publicKey}');
@@ -396,7 +409,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       // Beside nine kubelets, the backup Job alone can take as long as the checklist is given.
       await kubectl('wait', 'quorumbackup/nightly', ...inNamespace, '--for=condition=Ready', '--timeout=300s');
       await waitForChecklist([
-        // The HSM's backup and the offline copy of the claim cannot be observed, so they are attested.
+        // The HSM's backup and the offline copy of a bucket in the cluster cannot be observed, so they are attested.
         { id: 'user.key-backup', name: 'alpha', verdict: 'Attested' },
         { id: 'tessera.key-backup', name: TESSERA, verdict: 'Attested' },
         { id: 'logs.backup', name: 'alpha-signer', verdict: 'Pass' },
@@ -409,7 +422,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
   }, 300_000);
 
   test('no checklist control fails with a tenant', async () => {
-    await addTenant(cluster);
+    await addTenant(platform);
     await expectNoFailingControl(['echo-signer', 'bravo-member']);
   }, 1_500_000);
 });

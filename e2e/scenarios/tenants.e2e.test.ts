@@ -1,4 +1,4 @@
-/** Follows docs/tenants.md. */
+/** Follows docs/tenants.md and docs/as-a-tenant.md. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +8,7 @@ import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
 import { toBeHex } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { editValues, setEntries, type Values } from '../src/docs/network-values.ts';
 import { blocksUnder, commandsUnder } from '../src/docs/page.ts';
 import { shell, userEnvironment, withProxy } from '../src/docs/quick-start.ts';
 import { BREAK_GLASS, declareEmergency, endEmergency } from '../src/scenario/break-glass.ts';
@@ -27,6 +28,7 @@ import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts
 import { setTrustSpread } from '../src/scenario/trust-spread.ts';
 
 const PAGE = 'tenants.md';
+const TENANT_PAGE = 'as-a-tenant.md';
 const PROVIDER = { name: 'shared', organization: 'provider' };
 const TENANTS = ['acme', 'globex'];
 const SOON = { timeout: 300_000, interval: 2_000 };
@@ -47,7 +49,19 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
     let payees = 0x50_000;
 
     const newPayee = () => toBeHex(payees++, 20);
-    const step = (heading: string) => shell(commandsUnder(PAGE, heading), env);
+    const [install, upgrade] = blocksUnder(PAGE, 'Start a provider', 'sh');
+    const edit = async (change: (organizations: Values) => unknown) => {
+      await editValues(join(home, 'shared.yaml'), ({ organizations }) => change(organizations));
+      await shell(upgrade!, env);
+    };
+    /** Makes each edit that a section shows, and runs the commands that follow it. */
+    const step = async (heading: string) => {
+      const commands = blocksUnder(PAGE, heading, 'sh');
+      for (const [at, entries] of blocksUnder(PAGE, heading, 'yaml').entries()) {
+        await edit((organizations) => setEntries(organizations, entries));
+        await shell(commands[at] ?? '', env);
+      }
+    };
     const reason = (tenant: string) =>
       getField(cluster, ['hsmsigner/signer', ...of(tenant)], '{.status.conditions[?(@.type=="Ready")].reason}');
     const conditionOf = (type: string) =>
@@ -61,7 +75,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       jwt: () => shell(login(tenant), env),
     });
 
-    /** The host lists initech, whose ConfigMap `organization-ca` is empty and immutable. */
+    /** Declares initech, whose ConfigMap `organization-ca` is empty and immutable. */
     async function addBrokenTenant(): Promise<void> {
       const own = { 'quorum-operator.io/consortium': 'shared', 'quorum-operator.io/organization': 'initech' };
       const labels = { ...own, 'app.kubernetes.io/managed-by': 'quorum-operator' };
@@ -78,8 +92,10 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       await cluster.kubectl(['create', '-f', '-'], {
         input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
       });
-      const entry = { op: 'add', path: '/spec/organizations/-', value: { name: 'initech', tenant: true } };
-      await cluster.kubectl(['patch', 'consortium', 'shared', '--type=json', '-p', JSON.stringify([entry])]);
+      await editValues(join(home, 'shared.yaml'), ({ organizations }) => {
+        organizations.initech = { entry: { tenant: true }, signer: false };
+      });
+      await shell(`${upgrade!.trim()} --take-ownership`, env);
       await expect.poll(() => conditionOf('TenantsHealthy'), SOON).toBe('TenantDegraded');
     }
 
@@ -143,14 +159,24 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       if (cluster) await setTrustSpread(cluster, 600).then(() => removeNetworks(cluster));
     });
 
-    test('tenants become Ready once their host consents, beside one with an empty CA, and no node restarts', async () => {
-      await step('Add tenants');
-      await shell('kubectl wait quorumnodes --all -n shared-provider --for=condition=Ready --timeout=6m', env);
-      for (const tenant of TENANTS) await expect.poll(() => reason(tenant), SOON).toBe('HostNotServing');
+    test('tenants become Ready beside one with an empty CA, and no node restarts', async () => {
+      await shell(install!, env);
       const before = await nodePods();
       await addBrokenTenant();
-      await shell(commandsUnder(PAGE, 'Give consent').replace('"acme"', '"initech","acme"'), env);
-      await step("Play the demo's customers");
+      await step('Add tenants');
+      // The chart gives no consent to a tenant without a signer.
+      const consent = JSON.stringify({ spec: { tenants: { organizations: ['initech', ...TENANTS] } } });
+      await cluster.kubectl([
+        'patch',
+        'quorumnode',
+        'member-1',
+        'member-2',
+        ...of('provider'),
+        '--type=merge',
+        '-p',
+        consent,
+      ]);
+      await shell(commandsUnder(TENANT_PAGE, 'Log in'), env);
       expect(await nodePods()).toBe(before);
       expect(await conditionOf('Ready')).toBe('Running');
       expect(await conditionOf('TenantsHealthy')).toBe('TenantDegraded');
@@ -165,7 +191,9 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
 
     test('one tenant pays the other, whose statement shows the credit', async () => {
       token = await deployTokenAs(cluster, await payer('acme'));
-      const [payment, statement] = blocksUnder(PAGE, 'Pay another tenant', 'sh').map((block) =>
+      const [entry] = blocksUnder(TENANT_PAGE, 'Pay another tenant', 'yaml');
+      await edit((organizations) => setEntries(organizations, entry!.replace('<token-address>', token)));
+      const [payment, statement] = blocksUnder(TENANT_PAGE, 'Pay another tenant', 'sh').map((block) =>
         block.replaceAll('<token-address>', token).trim(),
       );
       await shell(payment!, env);
@@ -268,7 +296,6 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
 
     test('one tenant gets its own node, and becomes the host of the other', async () => {
       await step('Give a tenant its own node');
-      await shell(commandsUnder(PAGE, 'Withdraw consent').replace('"acme"', ''), env);
       await step('Change the host');
       for (const tenant of TENANTS) await payOnce(tenant);
     });
@@ -277,7 +304,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       const account = await getField(cluster, ['hsmsigner/signer', ...of('globex')], '{.status.accounts[0].address}');
       const onChain = (payee: string) => balanceOf(cluster, PROVIDER, 'validator', { token, payee });
       const [balance, successor] = [await onChain(account), newPayee()];
-      const [moveFunds, takeRecords] = blocksUnder(PAGE, 'Leave as a customer', 'sh').map((block) =>
+      const [moveFunds, takeRecords] = blocksUnder(TENANT_PAGE, 'Leave', 'sh').map((block) =>
         block
           .replaceAll('<token-address>', token)
           .replace('<balance>', String(balance))
@@ -294,12 +321,11 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       const versions = () => getField(cluster, [...shared, ...of('provider')], '{.items[*].metadata.resourceVersion}');
       const before = await versions();
       expect(before).not.toBe('');
-      const [remove, destroy] = blocksUnder(PAGE, 'Remove a tenant', 'sh');
       await underLoad(async () => {
-        await shell(remove!, env);
+        await edit((organizations) => delete organizations.globex);
         const departed = () => getField(cluster, ['consortium/shared'], '{.status.departed[*].remains[*]}');
         await expect.poll(departed, SOON).toBe('Namespace shared-globex');
-        await shell(destroy!, env);
+        await shell(commandsUnder(PAGE, 'Remove a tenant'), env);
         await expect.poll(() => conditionOf('DeparturesComplete'), SOON).toBe('');
       });
       expect(await versions()).toBe(before);

@@ -12,6 +12,7 @@ import { staleness } from '../checklist/view.ts';
 import { type Freshness, renderFreshness } from '../cluster/freshness.ts';
 import { namespaceOf, noneFound, organizationsIn } from '../cluster/namespaces.ts';
 import { type ChecklistHeartbeat, membersOf, type NetworkState, withMembers } from '../cluster/read.ts';
+import { type TenantRow, tenancyOf, tenantRows } from '../tenants/rows.ts';
 import { blockCell, isSealing, renderChain, renderSealing, validatorsOfOrganization } from './chain.ts';
 import { conditionOf, qualifiedName, type Resource } from './conditions.ts';
 import { withControls } from './controls.ts';
@@ -105,12 +106,21 @@ function renderNetwork(network: Network, context: Context): string {
   const { consortium, state } = network;
   const { now, freshness } = context;
   const isUpdated = freshness?.operator.state !== 'stopped' && overdue(network, now).length === 0;
+  const tenants = consortium ? tenantRows(consortium, state) : [];
   const tableOf = (head: Row, rows: readonly Row[]) => (rows.length === 0 ? [] : [table([head, ...rows])]);
   return [
     ...(consortium ? [overview(consortium, network, context, isUpdated)] : []),
     ...tableOf(
-      ['ORGANIZATION', 'NAMESPACE', 'VALIDATORS', 'NODES', 'TESSERA', 'SIGNERS'],
-      consortium ? organizationRows(consortium, state, context.namespaces) : [],
+      [
+        'ORGANIZATION',
+        'NAMESPACE',
+        'VALIDATORS',
+        'NODES',
+        'TESSERA',
+        'SIGNERS',
+        ...(tenants.length > 0 ? ['TENANCY'] : []),
+      ],
+      consortium ? organizationRows(consortium, state, context.namespaces, tenants) : [],
     ),
     ...tableOf(
       ['NODE', 'ROLE', 'READY', 'SEALING', 'PEERS', 'BLOCK'],
@@ -148,7 +158,12 @@ function checklistRow({ status }: Consortium, heartbeat: ChecklistHeartbeat | un
   return [['Checklist:', isStale ? `stale; ${age(new Date(heartbeat.generatedAt), now)} ago, ${counts}` : counts]];
 }
 
-function organizationRows(consortium: Consortium, state: NetworkState, namespaces: readonly string[]): Row[] {
+function organizationRows(
+  consortium: Consortium,
+  state: NetworkState,
+  namespaces: readonly string[],
+  tenants: readonly TenantRow[],
+): Row[] {
   const nodes = acceptedBy(consortium, state.quorumNodes);
   return organizationsIn(consortium, namespaces, membersOf(state)).map((name) => {
     const ready = (all: readonly (QuorumNode | TesseraNode | HsmSigner)[]) => {
@@ -164,6 +179,7 @@ function organizationRows(consortium: Consortium, state: NetworkState, namespace
       ready(state.quorumNodes),
       ready(state.tesseraNodes),
       ready(state.hsmSigners),
+      ...(tenants.length > 0 ? [tenancyOf(name, tenants)] : []),
     ];
   });
 }

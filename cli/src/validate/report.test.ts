@@ -34,14 +34,14 @@ async function expectProblems(text: string, expected: string[], options?: Valida
   }
 }
 
-test.each(['{consortium,backup,backup-s3}', 'one-node', 'one-signer', 'lone-member', 'tenants/provider'])(
+test.each(['{consortium,backup,backup-s3}', 'one-node', 'one-signer', 'lone-member'])(
   'accepts the whole network of %s',
   async (name) => expect(problems(await validateManifests(examples(`${name}.yaml`)))).toEqual([]),
 );
 
 test('accepts every example as a partial input', async () => {
   const files = examples('**/*.yaml').filter(
-    ({ name, text }) => !/^(invalid|production)\//.test(name) && text.includes('apiVersion: quorum-operator.io/'),
+    ({ name, text }) => !name.startsWith('invalid/') && text.includes('apiVersion: quorum-operator.io/'),
   );
   expect(files.length).toBeGreaterThan(12);
   for (const file of files) expect(problems(await validateManifests([file], { partial: true })), file.name).toEqual([]);
@@ -200,9 +200,16 @@ describe('between resources', () => {
 
 describe('tenants', () => {
   const tenancy = (edit: Edit): string =>
-    edited('tenants/{provider,tenant}.yaml', (named, all) => {
-      named('shared').spec.organizations.push({ name: 'acme', tenant: true });
-      named('member-1').spec.tenants = { organizations: ['acme'] };
+    edited('one-signer.yaml', (named, all) => {
+      named('starter').spec.organizations.push({ name: 'acme', tenant: true });
+      Object.assign(named('validator').spec, { signerRef: undefined, tenants: { organizations: ['acme'] } });
+      named('signer').metadata.namespace = 'starter-acme';
+      Object.assign(named('signer').spec, {
+        organization: 'acme',
+        placement: 'Deployment',
+        host: { organization: 'alpha' },
+        database: { provision: {} },
+      });
       edit(named, all);
     });
   const [atHost, atTenant] = [
@@ -214,7 +221,7 @@ describe('tenants', () => {
     ['both sides agree', () => {}, [], []],
     [
       'the host mistypes its tenant',
-      (named) => (named('member-1').spec.tenants.organizations = ['acne']),
+      (named) => (named('validator').spec.tenants.organizations = ['acne']),
       [atHost, atTenant],
       [atHost],
     ],

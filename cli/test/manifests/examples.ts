@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import type { ManifestFile } from '../../src/manifests/files.ts';
 
-/** Reads the files below examples/ that match a pattern. The placeholders of examples/production are not filled. */
+/** Reads the files below examples/ that match a pattern. */
 export function examples(pattern: string): ManifestFile[] {
   const cwd = join(repository, 'examples');
   const names = globSync(pattern, { cwd }).sort();

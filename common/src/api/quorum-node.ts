@@ -30,7 +30,7 @@ import { customResources } from './kinds.ts';
 import { nameRules } from './name-rules.ts';
 import { pod } from './pod.ts';
 import { notEmpty, onlyGrows, storage, volumeSize } from './storage.ts';
-import { tenants } from './tenancy.ts';
+import { tenants, tenantUse } from './tenancy.ts';
 import { transitionReports } from './transitions.ts';
 
 const ORIGIN = '^https://[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$';
@@ -266,6 +266,7 @@ export const quorumNodeStatus = z.object({
     .describe(
       'A block that the node has. While blocks arrive it is updated once a minute, so it is not the head of the chain.',
     ),
+  tenants: tenantUse,
   image: text(512).optional().describe('Image of the running node.'),
   digest: text(128).optional().describe('Digest of the running image.'),
   clientVersion: text(256).optional().describe('Client version that the node reports.'),

@@ -38,6 +38,22 @@ export const tenants = z
   .optional()
   .describe('Other organizations that this node serves. Changes apply without a restart.');
 
+export const tenantUse = listAtomic(
+  z
+    .array(
+      z.object({
+        organization: text(ORGANIZATION_NAME_LENGTH).describe('Name of the tenant.'),
+        calls: integer(0, Number.MAX_SAFE_INTEGER).describe('JSON-RPC calls of the tenant.'),
+        waits: integer(0, Number.MAX_SAFE_INTEGER).describe('Times that a request waited for a limit of spec.tenants.'),
+      }),
+    )
+    .max(MAX_ORGANIZATIONS),
+)
+  .optional()
+  .describe("Each tenant's use of this node since its gateway started. Updated once a minute.");
+
+export type TenantUse = NonNullable<z.output<typeof tenantUse>>[number];
+
 /** Limits of the status, which must fit into one object even if every tenant has a problem. */
 export const MAX_PROBLEM_LENGTH = 640;
 export const MAX_LISTED = 16;

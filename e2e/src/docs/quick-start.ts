@@ -24,11 +24,13 @@ export const USER_PATH = (process.env.PATH ?? '')
 
 export const NEW_SHELL = { HOME: homedir(), PATH: USER_PATH };
 
-/** Installs kubectl and the plugin in the directory `home`, and returns the environment of a user of `cluster`. */
+/** Installs kubectl, Helm and the plugin in the directory `home`, and returns the environment of a user of `cluster`. */
 export async function userEnvironment(cluster: Cluster, home: string): Promise<NodeJS.ProcessEnv> {
   const env = { HOME: home, PATH: [home, USER_PATH].join(delimiter), KUBECONFIG: cluster.kubeconfig };
-  await rm(join(home, 'kubectl'), { force: true });
-  await symlink((await ensurePrograms(['kubectl'], () => undefined)).kubectl, join(home, 'kubectl'));
+  for (const [name, path] of Object.entries(await ensurePrograms(['kubectl', 'helm'], () => undefined))) {
+    await rm(join(home, name), { force: true });
+    await symlink(path, join(home, name));
+  }
   await writeFile(join(home, 'kubectl-quorum'), launcher('cli/src/main.ts'), { mode: 0o700 });
   if (cluster.context === undefined) return env;
   // The page's commands use the current context, which may be another cluster's.

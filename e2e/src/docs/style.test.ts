@@ -39,11 +39,7 @@ test.each([
 });
 
 test('no command reads a variable that its page does not set', () => {
-  const settings = readFileSync(join(repository, 'examples/production/settings.env'), 'utf8');
-  const assignments = settings.match(/^\w+=/gm)!.join('\n');
-  expect(findings(PAGES, (text) => unsetVariables(scriptOf(text).replace('. ./settings.env', assignments)))).toEqual(
-    [],
-  );
+  expect(findings(PAGES, (text) => unsetVariables(scriptOf(text)))).toEqual([]);
 });
 
 test('no command is abbreviated', () => {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
@@ -21,17 +21,18 @@ const BUCKET = 'backups';
 /** Secret and ConfigMap in the QuorumBackup's namespace. */
 const [LOGIN, TRUST] = ['bucket-login', 'bucket-ca'];
 
+/** `spec.destination` of a QuorumBackup. */
+export const BUCKET_DESTINATION = {
+  s3: {
+    endpoint: `https://${HOST}:${PORT}`,
+    bucket: BUCKET,
+    credentialsSecretRef: { name: LOGIN },
+    caBundle: { configMapName: TRUST },
+  },
+} as const;
+
 /** A bucket on a real S3-compatible server in a local cluster, backed by a host directory. */
 export class Bucket {
-  /** `spec.destination` of a QuorumBackup. */
-  readonly destination = {
-    s3: {
-      endpoint: `https://${HOST}:${PORT}`,
-      bucket: BUCKET,
-      credentialsSecretRef: { name: LOGIN },
-      caBundle: { configMapName: TRUST },
-    },
-  };
   /** Host directory with the bucket's objects. */
   readonly folder: string;
   readonly #cluster: Cluster;
@@ -83,6 +84,18 @@ export class Bucket {
       object('Pod', NAME, STORAGE_NAMESPACE, { spec: serverPod(program, this.#directory) }),
     ]);
     await kubectlWithin(this.#cluster, 120, ['wait', `pod/${NAME}`, '-n', STORAGE_NAMESPACE, '--for=condition=Ready']);
+  }
+
+  /** Writes the access keys into a folder, as the files of a credentials Secret. */
+  async copyKeysTo(folder: string): Promise<void> {
+    for (const name of ['accessKeyId', 'secretAccessKey']) await cp(join(this.#directory, name), join(folder, name));
+  }
+
+  /** Gives another namespace the ConfigMap with the server's CA. */
+  async trustIn(of: string): Promise<void> {
+    const data = { 'ca.crt': await readFile(join(this.#directory, 'ca.crt'), 'utf8') };
+    const metadata = { name: TRUST, namespace: of };
+    await applyManifests(this.#cluster, [{ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }]);
   }
 
   /** `path` is the QuorumBackup's folder in the bucket. */

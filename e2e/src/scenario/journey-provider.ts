@@ -1,4 +1,4 @@
-/** The provider's side of docs/tenants.md, with the Production customer's file. */
+/** The provider's side of docs/tenants.md, with the Production customer's entry. */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,7 +12,8 @@ import { REGION } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { applyManifests, installChart, namespace, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { CLIENT_NAMESPACE } from '@quorum-operator/tools/demo/network.ts';
 import { onTestFinished } from 'vitest';
-import { parseAllDocuments, stringify } from 'yaml';
+import { parse } from 'yaml';
+import { editValues } from '../docs/network-values.ts';
 import { commandsUnder } from '../docs/page.ts';
 import { LOGIN_HOST, PAGE_HOST } from './journey-customer.ts';
 import { OFFICE } from './office.ts';
@@ -23,25 +24,21 @@ export function allowIssuerHosts(cluster: Cluster, hosts: readonly string[]): Pr
 }
 
 /**
- * Writes the customer's file and its entry, with this test's addresses and region, into `folder`. SoftHSM and a
- * provisioned Postgres stand in for the HSM and the database, so the environment is Development.
+ * Adds the customer's entry, with this test's addresses and region, to a values file. SoftHSM and a provisioned Postgres
+ * stand in for the HSM and the database, and there is no bucket for backups.
  */
-export async function fillInCustomer(folder: string): Promise<void> {
-  const example = (name: string) => readFile(join(REPOSITORY, 'examples/tenants', name), 'utf8');
-  const text = (await example('production.yaml'))
-    .replaceAll('environment: Production', 'environment: Development')
+export async function addCustomer(file: string): Promise<void> {
+  const text = (await readFile(join(REPOSITORY, 'examples/tenants/customer.yaml'), 'utf8'))
     .replaceAll('login.acme.example', LOGIN_HOST)
-    .replace('203.0.113.0/24', OFFICE.range);
-  const manifests = parseAllDocuments(text).map((document) => document.toJS());
-  const { spec } = manifests.find(({ kind }) => kind === 'HsmSigner');
-  Object.assign(spec, { module: undefined, database: { provision: { storage: { size: '1Gi' } } } });
-  spec.issuers[0].caConfigMapRef = { name: 'login-ca' };
-  await writeFile(join(folder, 'production.yaml'), manifests.map((manifest) => stringify(manifest)).join('---\n'));
-  const entry = await example('production.patch.yaml');
-  await writeFile(join(folder, 'production.patch.yaml'), entry.replace('eu-central-1', REGION));
+    .replace('203.0.113.0/24', OFFICE.range)
+    .replace('eu-central-1', REGION);
+  const { acme } = parse(text);
+  Object.assign(acme.signer, { module: undefined, database: undefined });
+  acme.signer.issuers[0].caConfigMapRef = { name: 'login-ca' };
+  await editValues(file, ({ organizations }) => Object.assign(organizations, { acme: { ...acme, backup: false } }));
 }
 
-/** Creates the PINs and certificates that the filled-in file names. */
+/** Creates the PINs and certificates that the filled-in entry names. */
 export async function createCustomerSecrets(cluster: Cluster, ca: Ca): Promise<void> {
   const subject = { commonName: PAGE_HOST, dnsNames: [PAGE_HOST], usages: ['server'] } as const;
   const { certificatePem, keyPem } = await issueCertificate({ ...subject, ca, now: new Date(), days: 90 });

@@ -24,6 +24,8 @@ export async function removeNetworks(cluster: Cluster, except?: string): Promise
     const { stdout } = await cluster.kubectl(['get', 'namespaces', '-l', selector, '-o', 'name']);
     for (const namespace of stdout.split('\n').filter(Boolean)) await confirmDeletion(cluster, namespace);
     await deleteNamespaces(cluster, name);
+    // The scenarios name a release of the network chart like its Consortium.
+    await cluster.kubectl(['delete', 'secrets', '-n', 'default', '-l', `owner=helm,name=${name}`]);
   }
 }
 

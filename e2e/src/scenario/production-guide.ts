@@ -1,23 +1,18 @@
 /** Follows docs/production.md: runs the page's commands and performs its manual steps. */
-import { appendFile, cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { clusterDirectory } from '@quorum-operator/common/test/programs/cache.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
-import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
-import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
-import { REGION } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { quote } from '@quorum-operator/tools/demo/commands.ts';
-import { applyManifests } from '@quorum-operator/tools/demo/install.ts';
-import { CONSORTIUM, loginKey } from '@quorum-operator/tools/demo/network.ts';
+import { CONSORTIUM, loginKey, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import type { Output } from '@quorum-operator/tools/demo/output.ts';
 import { createIssuer } from '@quorum-operator/tools/demo/users.ts';
 import { blocksUnder, commandsUnder, sectionOf } from '../docs/page.ts';
 import { shell, withProxy } from '../docs/quick-start.ts';
 import { PROGRAM } from './kubectl-quorum.ts';
 import { addDatabase, resizeDatabase, trustClients } from './payload-database.ts';
-import { fillInNetwork, fillInOrganization } from './production.ts';
+import { addAttestations, addTenantValues, fillInExample, SPARE_CPU } from './production.ts';
 import { handOver, type Platform } from './production-platform.ts';
 
 const PAGE = 'production.md';
@@ -26,8 +21,15 @@ const FILL_IN = '2. Fill in the settings';
 /** The user's home directory. It is removed with the cluster. */
 const homeOf = (cluster: Cluster) => join(clusterDirectory(cluster.name), 'home');
 
+/**
+ * The guide requires a Postgres server per organization, and a bucket outside the cluster. Here one server stands in for
+ * all, and the bucket is in the cluster. The checklist reports both.
+ */
+const STAND_IN_CONTROLS = ['tessera.single-tenancy', 'tessera.key-backup'];
+
 /** Runs steps 1 to 8, and throws if a command fails. */
-export async function followGuide({ cluster, images, organizations }: Platform, output: Output): Promise<void> {
+export async function followGuide(platform: Platform, output: Output): Promise<void> {
+  const { cluster, images, bucket, organizations } = platform;
   const copy = join(homeOf(cluster), 'quorum-production');
   const step = async (heading: string) => {
     output.line(heading);
@@ -35,87 +37,45 @@ export async function followGuide({ cluster, images, organizations }: Platform, 
   };
   await prepareHome(homeOf(cluster));
   await runCommands(cluster, commandsUnder(PAGE, '1. Copy the example'));
-  await fillInNetwork(copy, images);
-  for (const { name, directory, ...facts } of organizations) {
-    await cp(directory, join(copy, name), { recursive: true });
-    await fillInOrganization(join(copy, name, 'organization.env'), name, facts);
-  }
+  await fillInExample(copy, images, organizations);
+  for (const { name, directory } of organizations) await cp(directory, join(copy, name), { recursive: true });
   await step('3. Install the operator');
-  await step('4. Create the Consortium');
+  await step('4. Install the network');
   const databases = [...sectionOf(PAGE, '5. Create the databases').matchAll(/(?<=`)([a-z]+)_(?:signer|tessera)(?=`)/g)];
   if (databases.length === 0) throw new Error(`docs/${PAGE} names no database in step 5`);
   for (const [database, organization] of databases) {
     await trustClients(cluster, await readFile(join(copy, organization!, 'organization-ca.crt'), 'utf8'));
     await addDatabase(cluster, database);
   }
+  for (const { name } of organizations) await bucket.trustIn(organizationNamespace(name));
   await step('6. Start the organizations');
   await step('7. Take the first backups');
+  await addAttestations(copy, STAND_IN_CONTROLS);
   await step('8. Add your attestations');
-  await attestSharedDatabaseServer(cluster);
 }
 
 /** Adds the tenant echo as docs/tenants.md describes it for Production, at a new member of bravo. */
-export async function addTenant(cluster: Cluster): Promise<void> {
+export async function addTenant(platform: Platform): Promise<void> {
+  const { cluster, bucket } = platform;
   const file = (name: string): string => join(homeOf(cluster), 'quorum-production', name);
-  const { directory, ...facts } = await handOver(
-    cluster,
-    'echo',
-    await readFile(file('bravo/database-ca.crt'), 'utf8'),
-  );
-  await cp(directory, file('echo'), { recursive: true });
-  await cp(join(repository, 'examples/production/organization.env'), file('echo/organization.env'));
-  await fillInOrganization(file('echo/organization.env'), 'echo', facts);
+  const facts = await handOver(platform, 'echo', await readFile(file('bravo/database-ca.crt'), 'utf8'));
+  await cp(facts.directory, file('echo'), { recursive: true });
+  await addTenantValues(file('.'), facts);
 
-  // Every Kubernetes node can have less than one CPU left.
-  const small = { cpu: '250m', memory: '1Gi' };
-  const resources = { requests: small, limits: small };
-  const { apiVersion, kind, metadata, spec } = await getJson<QuorumNode>(cluster, [
-    'quorumnode/bravo-validator',
-    '-n',
-    `${CONSORTIUM}-bravo`,
-  ]);
-  const member = {
-    ...spec,
-    role: 'Member',
-    tenants: { organizations: ['echo'] },
-    resources,
-    gateway: { resources },
-  };
-  const [signer, , ...backup] = (await readFile(file('4-organization.yaml'), 'utf8')).split('---\n');
-  const host = '  host: { organization: bravo }\n';
-  await writeFile(file('4-organization.yaml'), [signer + host, ...backup].join('---\n'));
-  await appendFile(
-    file('3-consortium.yaml'),
-    `    - { name: echo, jurisdictions: [${REGION}], privacyPolicy: 'https://echo.example/privacy' }\n`,
-  );
-
-  const step = (heading: string, organizations = 'echo'): Promise<string> =>
+  const step = (heading: string, organizations: string): Promise<string> =>
     runCommands(
       cluster,
       commandsUnder(PAGE, FILL_IN) +
         commandsUnder(PAGE, heading).replaceAll('alpha bravo charlie delta', organizations),
     );
   // The new member can start beside the shared database, and leave it too little CPU to accept connections.
-  await resizeDatabase(cluster, small.cpu);
-  await step('4. Create the Consortium');
+  await resizeDatabase(cluster, SPARE_CPU);
+  await step('4. Install the network', 'echo');
   await trustClients(cluster, await readFile(file('echo/organization-ca.crt'), 'utf8'));
   await addDatabase(cluster, 'echo_signer');
-  await applyManifests(cluster, [
-    { apiVersion, kind, metadata: { name: 'bravo-member', namespace: metadata.namespace }, spec: member },
-  ]);
-  await step('6. Start the organizations');
-  // Volumes are local here, and the new member can take most of the Kubernetes node that has bravo's backups.
-  const patch = JSON.stringify({ spec: { resources: { requests: { cpu: small.cpu } } } });
-  await cluster.kubectl(['patch', 'quorumbackup/nightly', '-n', metadata.namespace, '--type=merge', '-p', patch]);
+  await bucket.trustIn(organizationNamespace('echo'));
+  await step('6. Start the organizations', 'echo');
   await step('7. Take the first backups', 'bravo echo');
-}
-
-/** The guide requires a Postgres server per organization. Here one stands in for all, which the checklist reports. */
-async function attestSharedDatabaseServer(cluster: Cluster): Promise<void> {
-  const { spec } = JSON.parse((await cluster.kubectl(['get', 'consortium', CONSORTIUM, '-o', 'json'])).stdout);
-  const value = { ...spec.attestations[0], control: 'tessera.single-tenancy' };
-  const patch = [{ op: 'add', path: '/spec/attestations/-', value }];
-  await cluster.kubectl(['patch', 'consortium', CONSORTIUM, '--type=json', '-p', JSON.stringify(patch)]);
 }
 
 /** Runs the commands under a heading in a new shell, and returns their stdout. */

@@ -19,6 +19,7 @@ import { fullName, saveOfficial } from '@quorum-operator/tools/images/official.t
 import { collectorImage } from '@quorum-operator/tools/monitoring/collector/otelcol.ts';
 import { remoteHsmImage } from '../../fixtures/remote-hsm/module.ts';
 import { makeRemoteTokens } from '../../fixtures/remote-hsm/tokens.ts';
+import { Bucket } from './bucket.ts';
 import { startSensors } from './intrusion-sensors.ts';
 import { startCollectors } from './log-collector.ts';
 import { DATABASE_NAMESPACE, databaseSpec, startPayloadDatabase } from './payload-database.ts';
@@ -39,14 +40,14 @@ type Images = Readonly<Record<(typeof TARGETS)[number] | 'tessera' | 'hsm' | 'co
 
 /** The credentials and settings that an organization receives. */
 interface Handover extends OrganizationFacts {
-  readonly name: string;
-  /** Holds its PINs, HSM client files, database CA and JWK Set, under the names that the guide uses. */
+  /** Holds its PINs, HSM client files, database CA, JWK Set and bucket keys, under the names that the guide uses. */
   readonly directory: string;
 }
 
 export interface Platform {
   readonly cluster: Cluster;
   readonly images: ProductionImages;
+  readonly bucket: Bucket;
   readonly organizations: readonly Handover[];
 }
 
@@ -62,10 +63,12 @@ export async function openPlatform(name: string, goquorumBinary: string, output:
   await startCollectors(cluster, images.collector);
   await startSensors(cluster, images['fixture-aide']);
   const databaseCa = await ensureDatabaseServer(cluster, images['fixture-postgres']);
+  const bucket = await Bucket.open(cluster, CLIENT_NAMESPACE);
   const organizations: Handover[] = [];
-  for (const organization of ORGANIZATIONS) organizations.push(await handOver(cluster, organization, databaseCa));
+  for (const name of ORGANIZATIONS) organizations.push(await handOver({ cluster, bucket }, name, databaseCa));
   return {
     cluster,
+    bucket,
     organizations,
     images: {
       operator: images.operator,
@@ -124,7 +127,11 @@ async function ensureDatabaseServer(cluster: Cluster, image: string): Promise<st
 }
 
 /** Tokens are created once per cluster, because new tokens would hold other accounts. */
-export async function handOver(cluster: Cluster, name: string, databaseCa: string): Promise<Handover> {
+export async function handOver(
+  { cluster, bucket }: Pick<Platform, 'cluster' | 'bucket'>,
+  name: string,
+  databaseCa: string,
+): Promise<Handover> {
   const directory = join(clusterDirectory(cluster.name), 'handover', name);
   const write = async (file: string, content: string | Buffer) => {
     await mkdir(dirname(join(directory, file)), { recursive: true, mode: 0o700 });
@@ -140,5 +147,6 @@ export async function handOver(cluster: Cluster, name: string, databaseCa: strin
   const { issuer, jwks } = await createIssuer(CONSORTIUM, name, await loginKey(cluster, name));
   await write('jwks.json', JSON.stringify(jwks));
   await write('database-ca.crt', databaseCa);
+  await bucket.copyKeysTo(join(directory, 's3-credentials'));
   return { name, directory, issuer, serials: JSON.parse(await readFile(serialsFile, 'utf8')) };
 }

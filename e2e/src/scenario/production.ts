@@ -1,12 +1,13 @@
 /** The network of examples/production as the Production scenario runs it, and the values that the scenario fills in. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { REGION } from '@quorum-operator/tools/cluster/local/layout.ts';
-import { quote } from '@quorum-operator/tools/demo/commands.ts';
 import { CLIENT_NAMESPACE, CONSORTIUM, ORGANIZATIONS } from '@quorum-operator/tools/demo/network.ts';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { parse } from 'yaml';
 import { REMOTE_HSM } from '../../fixtures/remote-hsm/module.ts';
+import { editValues, type Values } from '../docs/network-values.ts';
+import { BUCKET_DESTINATION } from './bucket.ts';
 import { SENSORS } from './intrusion-sensors.ts';
 import { COLLECTORS } from './log-collector.ts';
 import { labelledSpec } from './payload-database.ts';
@@ -30,104 +31,106 @@ export type ProductionImages = Readonly<
 
 /** Settings that an organization gets from its HSM administrator and its identity provider. */
 export interface OrganizationFacts {
+  readonly name: string;
   readonly serials: Readonly<Record<'accounts' | 'service', string>>;
   readonly issuer: string;
 }
 
-type Settings = Readonly<Record<string, string | number | object>>;
+const SMALL = { cpu: '500m', memory: '1Gi' };
+/** Every Kubernetes node can have less than one CPU left. */
+export const SPARE_CPU = '250m';
 
-export async function fillInNetwork(directory: string, images: ProductionImages): Promise<void> {
-  await fillIn(join(directory, 'settings.env'), networkSettings(images));
-  await fillIn(join(directory, 'attestations.env'), attestations(Date.now()));
-}
-
-export async function fillInOrganization(file: string, name: string, facts: OrganizationFacts): Promise<void> {
-  await fillIn(file, {
-    ORGANIZATION: name,
-    ACCOUNT_TOKEN_LABEL: 'accounts',
-    ACCOUNT_TOKEN_SERIAL: facts.serials.accounts,
-    SERVICE_TOKEN_LABEL: 'service',
-    SERVICE_TOKEN_SERIAL: facts.serials.service,
-    ...(name === WITH_MEMBER ? { SIGNER_PLACEMENT: 'Sidecar' } : {}),
-    ISSUER: facts.issuer,
-    DATABASE_HOST: labelledSpec.host,
-    DATABASE_POD_LABELS: labelledSpec.podLabels,
-    BACKUP_RECIPIENT: await identityToRecipient(await generateX25519Identity()),
+/** Fills in operator.yaml and network.yaml of a copy of the example. */
+export async function fillInExample(
+  directory: string,
+  images: ProductionImages,
+  organizations: readonly OrganizationFacts[],
+): Promise<void> {
+  await editValues(join(directory, 'operator.yaml'), (values) => {
+    Object.assign(values, { images: { operator: images.operator, sidecar: images.sidecar }, replicas: 1 });
+    values.monitoring.namespace = MONITORING_NAMESPACE;
+    Object.assign(values.logging.collector, { kind: 'OpenTelemetry', namespace: COLLECTORS.namespace });
+    values.checklist.sensors = { namespace: SENSORS.namespace, labelSelector: SENSORS.selector };
+    values.checklist.collectors = { namespace: COLLECTORS.namespace, labelSelector: COLLECTORS.selector };
+  });
+  await editValues(join(directory, 'network.yaml'), async (values) => {
+    values.name = CONSORTIUM;
+    values.consortium.chainId = 83211;
+    fillInDefaults(values.defaults, images);
+    for (const facts of organizations) await fillInOrganization(values.organizations[facts.name], facts);
+    const { tessera } = values.organizations[WITH_MEMBER];
+    tessera.image = images.tessera;
+    tessera.database.driver.image = images.driver;
+    useDatabaseServer(tessera);
+    // Small enough to share a Kubernetes node with its QuorumNode, as one test requires.
+    tessera.resources = { requests: { ...SMALL, cpu: '100m' }, limits: { memory: SMALL.memory } };
   });
 }
 
-function networkSettings(images: ProductionImages): Settings {
-  const policies = ORGANIZATIONS.map((name) => [
-    `${name.toUpperCase()}_PRIVACY_POLICY`,
-    `https://${name}.example/privacy`,
-  ]);
-  const small = { cpu: '500m', memory: '1Gi' };
-  return {
-    CONSORTIUM,
-    CHAIN_ID: 83211,
-    REGIONS: [REGION],
-    CLIENT_NAMESPACE,
-    SLA_AVAILABILITY: 90,
-    ...Object.fromEntries(policies),
-    CHART: join(repository, 'charts', 'quorum-operator'),
-    OPERATOR_IMAGE: images.operator,
-    SIDECAR_IMAGE: images.sidecar,
-    GOQUORUM_IMAGE: images.goquorum,
-    TESSERA_IMAGE: images.tessera,
-    JDBC_DRIVER_IMAGE: images.driver,
-    HSM_IMAGE: images.hsm,
-    HSM_MODULE_PATH: REMOTE_HSM.path,
-    HSM_LIBRARIES: REMOTE_HSM.libraries,
-    HSM_ENVIRONMENT: [{ name: 'REMOTE_HSM_TOKENS', value: '/etc/quorum/hsm-config' }],
-    HSM_EGRESS: [],
-    HSM_SESSIONS: 4,
-    MONITORING_NAMESPACE,
-    SENSOR_NAMESPACE: SENSORS.namespace,
-    SENSOR_SELECTOR: SENSORS.selector,
-    COLLECTOR_NAMESPACE: COLLECTORS.namespace,
-    COLLECTOR_SELECTOR: COLLECTORS.selector,
-    COLLECTOR_KIND: 'OpenTelemetry',
-    GETH_RESOURCES: { requests: small, limits: small },
-    // Small enough to share a Kubernetes node with its QuorumNode, as one test requires.
-    TESSERA_RESOURCES: { requests: { ...small, cpu: '100m' }, limits: { memory: small.memory } },
-    CHAIN_VOLUME_SIZE: '1Gi',
-    BACKUP_VOLUME_SIZE: '1Gi',
-    OPERATOR_REPLICAS: 1,
-  };
+function fillInDefaults({ entry, nodes, signer, backup }: Values, images: ProductionImages): void {
+  Object.assign(entry, { jurisdictions: [REGION], sla: { availability: '90' } });
+  Object.assign(nodes, {
+    image: images.goquorum,
+    resources: { requests: SMALL, limits: SMALL },
+    storage: { size: '1Gi' },
+  });
+  // The signer has the same object, through a YAML anchor.
+  nodes.rpc.clients = [{ namespace: CLIENT_NAMESPACE }];
+  Object.assign(signer.module, {
+    image: images.hsm,
+    path: REMOTE_HSM.path,
+    libraries: REMOTE_HSM.libraries,
+    environment: [{ name: 'REMOTE_HSM_TOKENS', value: '/etc/quorum/hsm-config' }],
+    egress: [],
+    sessions: 4,
+  });
+  const { endpoint, bucket, caBundle } = BUCKET_DESTINATION.s3;
+  Object.assign(backup.destination.s3, { endpoint, region: 'us-east-1', bucket, caBundle });
+  backup.resources = { requests: { cpu: SPARE_CPU } };
 }
 
-function attestations(now: number): Settings {
-  const day = (days: number) => new Date(now + days * 86_400_000).toISOString().slice(0, 10);
-  const topics = [
-    'GEOGRAPHY',
-    'PRIVACY',
-    'ISOLATION',
-    'VULNERABILITIES',
-    'ALERTS',
-    'LOGS',
-    'OFFLINE_BACKUP',
-    'MFA',
-    'REDUNDANCY',
-  ];
-  return {
-    ATTESTED_BY: "The consortium's board",
-    ATTESTED_ON: day(-1),
-    ATTESTED_UNTIL: day(300),
-    AGREEMENT_URL: 'https://documents.example/agreement',
-    AGREEMENT_SHA256: 'c'.repeat(64),
-    EVIDENCE_URL: 'https://documents.example/audit',
-    EVIDENCE_SHA256: 'd'.repeat(64),
-    ...Object.fromEntries(topics.map((topic) => [`STATEMENT_${topic}`, 'Test data: nobody verified this.'])),
+/** Fills in an entry of `organizations` that has the placeholders of the example's entries. */
+export async function fillInOrganization(
+  { entry, signer, backup }: Values,
+  { name, serials, issuer }: OrganizationFacts,
+): Promise<void> {
+  entry.privacyPolicy = `https://${name}.example/privacy`;
+  signer.token = {
+    label: 'accounts',
+    serial: serials.accounts,
+    service: { label: 'service', serial: serials.service },
   };
+  signer.issuers[0].issuer = issuer;
+  useDatabaseServer(signer);
+  backup.recipients = [await identityToRecipient(await generateX25519Identity())];
 }
 
-/** Lists and objects are written as JSON, which is valid YAML. Throws if the env file lacks a setting. */
-async function fillIn(file: string, settings: Settings): Promise<void> {
-  let text = await readFile(file, 'utf8');
-  for (const [name, value] of Object.entries(settings)) {
-    const line = new RegExp(`^${name}=.*$`, 'm');
-    if (!line.test(text)) throw new Error(`${file} has no setting ${name}`);
-    text = text.replace(line, () => `${name}=${quote(typeof value === 'string' ? value : JSON.stringify(value))}`);
-  }
-  await writeFile(file, text);
+function useDatabaseServer({ database: { postgres } }: Values): void {
+  Object.assign(postgres, { host: labelledSpec.host, podLabels: labelledSpec.podLabels, cidrs: undefined });
+}
+
+/** Fills in attestations.yaml and copies it into network.yaml, with attestations of the `further` controls. */
+export async function addAttestations(directory: string, further: readonly string[] = []): Promise<void> {
+  const day = (days: number) => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
+  const signed = { by: "The consortium's board", date: day(-1), expires: day(300) };
+  const evidence = { url: 'https://documents.example/audit', sha256: 'd'.repeat(64), ...signed };
+  const { consortium } = parse(await readFile(join(directory, 'attestations.yaml'), 'utf8'), { merge: true });
+  const { documents, attestations } = consortium;
+  for (const document of Object.values<object>(documents))
+    Object.assign(document, { url: 'https://documents.example/agreement', sha256: 'c'.repeat(64), ...signed });
+  attestations.push(...further.map((control) => ({ control })));
+  for (const one of attestations) Object.assign(one, evidence, { statement: 'Test data: nobody verified this.' });
+  await editValues(join(directory, 'network.yaml'), (values) => Object.assign(values.consortium, consortium));
+}
+
+/** Adds a tenant at a new member of bravo. */
+export function addTenantValues(directory: string, facts: OrganizationFacts): Promise<void> {
+  return editValues(join(directory, 'network.yaml'), async ({ organizations }) => {
+    const tenant = { ...structuredClone(organizations.bravo), host: 'bravo' };
+    await fillInOrganization(tenant, facts);
+    organizations[facts.name] = tenant;
+    const small = { cpu: SPARE_CPU, memory: '1Gi' };
+    const resources = { requests: small, limits: small };
+    organizations.bravo.members = { 'bravo-member': { resources, gateway: { resources } } };
+  });
 }

@@ -3,28 +3,22 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { validateManifests } from '@quorum-operator/cli/validate/report.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
+import { findHelm } from '../chart/helm.ts';
+import { renderNetworkText } from '../chart/network.ts';
 import type { Bench } from './bench.ts';
 import { median } from './statistics.ts';
 
 const ROUNDS = 7;
-const example = (name: string): string => readFileSync(join(repository, 'examples/tenants', name), 'utf8');
 
-/** The provider of examples/tenants, whose two members serve every tenant. Each tenant has a file. */
-function network(size: number): { name: string; text: string }[] {
-  const names = Array.from({ length: size }, (_, index) => `tenant-${index}`);
-  const entries = names.map((name) => `- { name: ${name}, namespace: shared-${name}, tenant: true }`);
-  const provider = example('provider.yaml')
-    .replace('# - { name: acme, tenant: true }', entries.join('\n    '))
-    .replaceAll('role: Member', `role: Member\n  tenants: { organizations: [${names.join(', ')}] }`);
-  const tenant = example('tenant.yaml');
-  return [
-    { name: 'provider', text: provider },
-    ...names.map((name) => ({ name, text: tenant.replaceAll('acme', name) })),
-  ];
+/** The network of examples/tenants, whose two members serve every tenant. Each rendered object is a file. */
+async function network(size: number): Promise<{ name: string; text: string }[]> {
+  const tenants = Array.from({ length: size }, (_, index) => `  tenant-${index}: { host: provider }\n`);
+  const values = readFileSync(join(repository, 'examples/tenants/network.yaml'), 'utf8') + tenants.join('');
+  return (await renderNetworkText(values)).split(/^---\n/m).map((text, index) => ({ name: String(index), text }));
 }
 
 async function milliseconds(size: number): Promise<number> {
-  const files = network(size);
+  const files = await network(size);
   const started = performance.now();
   const { resources, findings } = await validateManifests(files);
   const elapsed = performance.now() - started;
@@ -36,7 +30,7 @@ async function milliseconds(size: number): Promise<number> {
 
 export const validateBench: Bench = {
   figures: ['validate.growth_ratio', 'validate.large_ms'],
-  missing: async () => undefined,
+  missing: async () => (findHelm() === undefined ? 'helm' : undefined),
   async run() {
     // The first run compiles the schemas. That fixed cost would make the ratio look better.
     await milliseconds(500);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { parseDocument } from 'yaml';
 import { CHART } from '../chart/helm.ts';
+import { NETWORK_CHART } from '../chart/network.ts';
 
 export interface ChartSettings {
   /** Values under `images`. */
@@ -26,6 +27,20 @@ export async function packageChart(
     values.setIn(['podDefaults', 'imagePullSecrets'], [{ name: pullSecret }]);
   }
   await writeFile(join(copy, 'values.yaml'), values.toString({ lineWidth: 0 }));
-  await run(helm, ['package', copy, '--destination', out, '--version', version, '--app-version', version]);
+  await packageFolder(helm, copy, version, out);
   return { file: `quorum-operator-${version}.tgz`, version };
+}
+
+/** Packages the network chart, which names no image, into `out`. */
+export async function packageNetworkChart(
+  helm: string,
+  version: string,
+  out: string,
+): Promise<{ file: string; version: string }> {
+  await packageFolder(helm, NETWORK_CHART, version, out);
+  return { file: `quorum-network-${version}.tgz`, version };
+}
+
+async function packageFolder(helm: string, folder: string, version: string, out: string): Promise<void> {
+  await run(helm, ['package', folder, '--destination', out, '--version', version, '--app-version', version]);
 }

@@ -9,7 +9,7 @@ async function main(args: string[]): Promise<void> {
   // npm runs scripts in the repository; INIT_CWD is where the user typed the command.
   const options = parseOptions(args, process.env.INIT_CWD ?? process.cwd());
   const output = consoleOutput();
-  const { version, platforms, omitted, chart, files } = await release(options, output.line);
+  const { version, platforms, omitted, chart, networkChart, files } = await release(options, output.line);
   output.step(`Release ${version} for ${platforms.join(' and ')}`);
   for (const line of omitted) output.line(`WARNING: ${line}`);
   const plain = options.registry.plainHttp ? ' --plain-http' : '';
@@ -19,6 +19,7 @@ async function main(args: string[]): Promise<void> {
       'Install with one of:',
       `  helm install quorum-operator ${chart.url} --version ${chart.version} -n quorum-system --create-namespace${plain}`,
       `  kubectl apply --server-side -f ${join(options.out, 'install.yaml')}`,
+      `The chart for networks is ${networkChart.url}`,
     ].join('\n'),
   );
 }

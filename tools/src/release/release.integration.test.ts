@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findProgram, run } from '@quorum-operator/common/test/programs/process.ts';
 import { startRegistry, type TestRegistry } from '@quorum-operator/common/test/programs/registry.ts';
+import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findHelm } from '../chart/helm.ts';
 import type { Release } from './release.ts';
@@ -54,7 +55,7 @@ describe.skipIf(!possible)('a release to docker-registry, with helm', () => {
       const result = await release(['--version', '1.2.3', '--pull-secret', 'registry']);
       expect(result.code, result.stderr).toBe(0);
       expect(result.stdout).toMatch(/WARNING: linux\/a\w+ /);
-      const { images, chart, files }: Release = JSON.parse(read('release.json'));
+      const { images, chart, networkChart, files }: Release = JSON.parse(read('release.json'));
       for (const image of [...Object.values(images), files]) {
         expect(image).toMatch(/:1\.2\.3@sha256:/);
         const pulled = await execute('podman', ['pull', '--quiet', image]);
@@ -70,6 +71,10 @@ describe.skipIf(!possible)('a release to docker-registry, with helm', () => {
         expect(text).toMatch(/imagePullSecrets:\s+- name: registry/);
         expect(text).not.toContain('registry.example');
       }
+
+      const provider = ['--version', '1.2.3', '-f', join(repository, 'examples/tenants/network.yaml')];
+      const network = await execute(findHelm()!, ['template', networkChart.url, ...provider, ...login]);
+      expect(network.stdout, network.stderr).toContain('kind: Consortium');
 
       expect(JSON.parse(read('quorumnode_v1alpha1.json')).properties.kind).toEqual({ enum: ['QuorumNode'] });
 

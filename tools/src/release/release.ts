@@ -9,7 +9,7 @@ import { findHelm } from '../chart/helm.ts';
 import { releasedInstallYaml } from '../generate/install-yaml.ts';
 import { withBuilder } from '../images/build.ts';
 import { type Engine, findEngine, succeeds } from '../images/engine.ts';
-import { packageChart } from './chart.ts';
+import { packageChart, packageNetworkChart } from './chart.ts';
 import { readInventory } from './inventory.ts';
 import { checkEngineLogin, checkHelmLogin, type Session } from './login.ts';
 import type { ReleaseOptions } from './options.ts';
@@ -28,6 +28,7 @@ export interface Release extends PlatformChoice {
   readonly images: Readonly<Record<(typeof IMAGES)[number], string>>;
   /** `file` is in the output directory. */
   readonly chart: { readonly file: string; readonly url: string; readonly version: string };
+  readonly networkChart: Release['chart'];
   /** An image that holds only install.yaml, sbom.cdx.json and the JSON schemas. */
   readonly files: string;
 }
@@ -58,11 +59,14 @@ export async function release(options: ReleaseOptions, log: Log): Promise<Releas
     await writeFile(join(out, 'install.yaml'), await releasedInstallYaml(join(out, chart.file), version));
     for (const [name, schema] of schemaFiles()) await writeJson(join(out, name), schema);
     const files = await publishFiles(work, out);
-    // Publish the chart last, so that it never refers to a missing image.
+    const network = await packageNetworkChart(helm, version, out);
+    await publishChart(session, helm, join(out, network.file));
+    // Publish the operator's chart last, so that it never refers to a missing image.
     await publishChart(session, helm, join(out, chart.file));
 
     const url = `oci://${registry.prefix}/quorum-operator`;
-    const result = { version, platforms, omitted, images, chart: { ...chart, url }, files };
+    const networkChart = { ...network, url: `oci://${registry.prefix}/quorum-network` };
+    const result = { version, platforms, omitted, images, chart: { ...chart, url }, networkChart, files };
     await writeJson(join(out, 'release.json'), result);
     return result;
   } finally {

@@ -30,6 +30,7 @@ const LONG_FILES = [
   'e2e/src/cert-manager/cert-manager.api.test.ts',
   'tools/src/monitoring/otelcol.integration.test.ts',
   // These run under load or faults for a minute or more.
+  'e2e/src/chart/network-chart.api.test.ts',
   'e2e/src/payments/approved-files.integration.test.ts',
   'e2e/src/payments/concurrency.integration.test.ts',
   'e2e/src/payments/large-inputs.integration.test.ts',
@@ -201,7 +202,6 @@ export function needsOf({ projects, named }: Selection): Need[] {
     { name: 'strace', apt: 'strace', present: inPath('strace'), titles: /\bstrace\b/ },
     { name: 'curl', apt: 'curl', present: inPath('curl'), titles: /\bcurl\b/ },
     { name: 'jq', apt: 'jq', notQuick: true, present: inPath('jq'), titles: /\bjq\b/ },
-    { name: 'envsubst', apt: 'gettext-base', present: inPath('envsubst'), titles: /envsubst/ },
     { name: 'ip', apt: 'iproute2', present: inPath('ip'), titles: /catatonit/ },
     { name: 'gcc', apt: 'gcc', present: inPath('gcc'), titles: /\bgcc\b/, files: ['e2e/fixtures/remote-hsm/'] },
     {

@@ -1529,6 +1529,35 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 64
+                tenants:
+                  description: Each tenant's use of this node since its gateway started. Updated once a minute.
+                  type: array
+                  maxItems: 512
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - organization
+                      - calls
+                      - waits
+                    properties:
+                      organization:
+                        description: Name of the tenant.
+                        type: string
+                        minLength: 1
+                        maxLength: 30
+                      calls:
+                        description: JSON-RPC calls of the tenant.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      waits:
+                        description: Times that a request waited for a limit of spec.tenants.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
                 image:
                   description: Image of the running node.
                   type: string

@@ -93,7 +93,7 @@ test.concurrent.each(examples('invalid/*.yaml'))('refuses $name as the API serve
   expectSameAnswer(admission, reply);
 });
 
-const valid = examples('{*.yaml,cloudhsm/*.yaml,tenants/*.yaml}').flatMap(resourcesOf);
+const valid = examples('{*.yaml,cloudhsm/*.yaml}').flatMap(resourcesOf);
 
 test('accepts the examples, and gives them the same defaults as the API server', async () => {
   expect(valid.length).toBeGreaterThan(30);

@@ -18,6 +18,7 @@ import { getCondition } from '../../runtime/conditions.ts';
 import { GENESIS_VOLUME } from './build/stateful-set.ts';
 import { type Header, type RunningChain, reportTransitions } from './health-transitions.ts';
 import type { Integrity, NodeObservation } from './observation.ts';
+import { tenantUseIn } from './tenant-use.ts';
 
 /** Polling interval for the reorganization count, and the time an unlisted peer must stay connected to be reported. */
 const REORGANIZATIONS_MS = 60_000;
@@ -32,6 +33,7 @@ interface ProcessState {
   /** Headers around transitions, by block. Blocks are final, so each is read once. */
   readonly headers: Map<number, Header>;
   reorganizations?: number;
+  tenantUse?: Integrity['tenantUse'];
   queriedAt: number;
   /** Time at which each unlisted peer was first seen, in epoch milliseconds. */
   readonly unknownPeers: Map<string, number>;
@@ -62,8 +64,10 @@ export class IntegrityWatch {
     }
     if (now - known.queriedAt >= REORGANIZATIONS_MS) {
       known.queriedAt = now;
-      const reorganizations = await this.#reorganizations(target);
+      const metrics = await this.#metrics(target);
+      const reorganizations = reorganizationsIn(metrics ?? '');
       if (reorganizations !== undefined) known.reorganizations = reorganizations;
+      if (metrics !== undefined) known.tenantUse = tenantUseIn(metrics, node.spec.tenants?.organizations ?? []);
     }
     const transitions = await this.#transitions(observation, target, known);
     return { ...known, transitions, unknownPeers: unknownPeers(observation, known.unknownPeers, now) };
@@ -128,9 +132,9 @@ export class IntegrityWatch {
     }
   }
 
-  async #reorganizations(target: GatewayTarget): Promise<number | undefined> {
+  async #metrics(target: GatewayTarget): Promise<string | undefined> {
     try {
-      return reorganizationsIn(await this.#deps.gateways.metrics(target));
+      return await this.#deps.gateways.metrics(target);
     } catch (error) {
       this.#deps.log.debug({ err: error }, 'Failed to read the metrics of a node, will retry');
       return undefined;

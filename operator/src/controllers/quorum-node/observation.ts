@@ -163,6 +163,8 @@ export interface Integrity {
   readonly transitions?: QuorumNodeStatus['transitions'];
   /** Number of chain reorganizations since geth started. QBFT blocks are final, so this should be 0. */
   readonly reorganizations?: number | undefined;
+  /** The tenants' counters, which come with the metrics that have the reorganizations. */
+  readonly tenantUse?: QuorumNodeStatus['tenants'];
   /** Public keys of connected peers that the member directory does not list. */
   readonly unknownPeers?: readonly string[] | undefined;
 }

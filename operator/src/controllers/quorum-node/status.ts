@@ -303,6 +303,7 @@ export function status(
       requestedGenesis: requestedGenesis(observation),
       configHash: configHash(observation),
       transitions: observation.integrity?.transitions ?? previous?.transitions,
+      tenants: node.spec.tenants && (observation.integrity?.tenantUse ?? previous?.tenants),
       adoption: adoptionRecord(observation),
       startedAt: (observation.pod && startedAt(observation.pod)) ?? previous?.startedAt,
       lastStop: observation.lastStop ?? previous?.lastStop,

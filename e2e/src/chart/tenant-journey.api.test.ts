@@ -1,39 +1,32 @@
 /** Applies the Production customer of docs/tenants.md, with the whole operator and its admission policies. Pods stay Pending. */
 import { generateKeyPairSync } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { createCa, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { run } from '@quorum-operator/common/test/programs/process.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
+import { ControlPlane } from '@quorum-operator/operator/test/model/control-plane.ts';
+import { randomToken } from '@quorum-operator/operator/test/model/network.ts';
+import { DIGEST } from '@quorum-operator/operator/test/model/platform.ts';
+import { helmNetwork } from '@quorum-operator/tools/chart/network.ts';
 import { expect, onTestFinished, test } from 'vitest';
-import { ControlPlane } from '../test/model/control-plane.ts';
-import { API_VERSION, randomToken } from '../test/model/network.ts';
-import { DIGEST, member } from '../test/model/platform.ts';
+import { parse } from 'yaml';
+import type { Values } from '../docs/network-values.ts';
 
 const FOUNDERS = ['provider', 'bravo', 'charlie', 'delta'];
 const SOON = { timeout: 60_000, interval: 500 };
 
-function providerNetwork(): Manifest[] {
-  const { spec, ...node } = member('provider', ['acme']);
-  return [
-    {
-      apiVersion: API_VERSION,
-      kind: 'Consortium',
-      metadata: { name: 'shared' },
-      spec: {
-        environment: 'Production',
-        chainId: 83219,
-        genesis: { create: {} },
-        validators: FOUNDERS.map((organization) => ({ organization, node: 'validator' })),
-        organizations: FOUNDERS.map((name) => ({ name })),
-      },
-    },
-    {
-      ...node,
-      metadata: { name: 'member', namespace: 'shared-provider' },
-      spec: { ...spec, consortiumRef: { name: 'shared' } },
-    },
-  ];
+function network(customers: object): Values {
+  const validator = { validators: { validator: {} } };
+  const organizations = Object.fromEntries(FOUNDERS.map((name) => [name, validator]));
+  return {
+    name: 'shared',
+    consortium: { chainId: 83219 },
+    defaults: { nodes: { image: `test.local/quorum@sha256:${DIGEST}` } },
+    organizations: { ...organizations, provider: { ...validator, members: { member: {} } }, ...customers },
+  };
 }
 
 /** The objects that docs/tenants.md has the provider create, and a stand-in for the token Job's result, because that Job needs a kubelet. */
@@ -51,6 +44,7 @@ async function prerequisites(): Promise<Manifest[]> {
   return [
     object('Secret', 'hsm-pins', { stringData: { 'account-pin': 'test-pin', 'service-pin': 'test-service-pin' } }),
     object('Secret', 'hsm-client', { stringData: { 'client.conf': '' } }),
+    object('Secret', 's3-credentials', { stringData: { accessKeyId: 'test', secretAccessKey: 'test' } }),
     object('ConfigMap', 'database-ca', { data: { 'ca.crt': ca.certificatePem } }),
     object('Secret', 'page-tls', {
       type: 'kubernetes.io/tls',
@@ -67,21 +61,18 @@ test('the Production tenant applies as it stands, and gets its gateways, exposur
   onTestFinished(() => plane.stop());
   plane.operatorEnvironment = { SIDECAR_IMAGE: `test.local/sidecar@sha256:${DIGEST}` };
   await plane.start();
-  const programs = await ensurePrograms(['kubectl'], () => undefined);
+  const programs = await ensurePrograms(['kubectl', 'helm'], () => undefined);
   const kubectl = (command: string) =>
     run(programs.kubectl, [...command.split(' '), '--kubeconfig', plane.kubeconfig], { cwd: repository });
   const get = async (what: string): Promise<Manifest> =>
     JSON.parse((await kubectl(`get ${what} -n shared-acme -o json`)).stdout);
   const apply = async (manifest: Manifest) => expect(await plane.api.apply(manifest)).toMatchObject({ status: 201 });
-  const [network, node] = providerNetwork();
-  await apply(network!);
-  await kubectl('wait configmap/organization-ca -n shared-provider --for=create --timeout=1m');
-  await apply(node!);
-
-  await kubectl('apply -f examples/tenants/production.yaml --warnings-as-errors');
-  await kubectl(
-    'patch consortium shared --type=json --patch-file examples/tenants/production.patch.yaml --warnings-as-errors',
-  );
+  const customer = parse(await readFile(join(repository, 'examples/tenants/customer.yaml'), 'utf8'));
+  for (const customers of [{}, customer]) {
+    const command = ['upgrade', '--install', 'shared', '--kubeconfig', plane.kubeconfig];
+    // Helm prints the API server's warnings to stderr.
+    expect(await helmNetwork(command, network(customers))).toMatchObject({ code: 0, stderr: '' });
+  }
   for (const manifest of await prerequisites()) await apply(manifest);
   const conditions = async (what: string) =>
     Object.fromEntries(((await get(what)).status.conditions ?? []).map(({ type, reason }: Manifest) => [type, reason]));

@@ -1,0 +1,85 @@
+import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { expect, test } from 'vitest';
+import type { NetworkState } from '../cluster/read.ts';
+import { renderStatus } from '../status/report.ts';
+import { renderTenants } from './command.ts';
+import { rowsIn, tenantRows } from './rows.ts';
+
+const resource = (kind: string, organization: string, name: string, spec: object, status?: object) => ({
+  kind,
+  metadata: { name, namespace: `shared-${organization}` },
+  spec: { consortiumRef: { name: 'shared' }, organization, environment: 'Development', ...spec },
+  status,
+});
+const member = (name: string, organizations: string[], tenants?: object[]) =>
+  resource('QuorumNode', 'provider', name, { role: 'Member', tenants: { organizations } }, { tenants });
+const signer = (organization: string, status: 'True' | 'False', reason: string) =>
+  resource(
+    'HsmSigner',
+    organization,
+    'signer',
+    { host: { organization: 'provider' } },
+    {
+      conditions: [{ type: 'Ready', status, reason, message: '' }],
+      accounts: [{ name: 'default', address: `0x${organization}` }],
+    },
+  );
+
+const consortium = {
+  kind: 'Consortium',
+  metadata: { name: 'shared' },
+  spec: {
+    environment: 'Development',
+    validators: [],
+    organizations: [
+      ...['provider', 'bank'].map((name) => ({ name, hosted: true })),
+      ...['acme', 'globex', 'idle', 'initech', 'empty'].map((name) => ({ name, hosted: true, tenant: true })),
+    ],
+  },
+  status: { organizations: [{ name: 'initech', problem: { reason: 'AuthorityInvalid' } }] },
+} as unknown as Consortium;
+
+const state = {
+  consortiums: [consortium],
+  quorumNodes: [
+    member('member-1', ['acme', 'idle', 'initech'], [{ organization: 'acme', calls: 100, waits: 1 }]),
+    member('member-2', ['acme'], [{ organization: 'acme', calls: 20, waits: 2 }]),
+    member('starting', ['acme']),
+  ],
+  hsmSigners: [
+    ...['acme', 'idle', 'initech'].map((name) => signer(name, 'True', 'Serving')),
+    signer('globex', 'False', 'HostNotServing'),
+  ],
+  tesseraNodes: [],
+  quorumBackups: [],
+  missing: [],
+} as unknown as NetworkState;
+
+test("lists each tenant's state and accounts, and sums its use of the host's nodes", () => {
+  expect(renderTenants(tenantRows(consortium, state))).toMatchInlineSnapshot();
+});
+
+test.each([
+  ['shared-provider', ['acme', 'globex', 'idle', 'initech']],
+  ['shared-acme', ['acme']],
+  ['shared-bank', []],
+])('namespace %s selects the tenants %j', (namespace, expected) => {
+  const rows = rowsIn(consortium, tenantRows(consortium, state), [namespace]);
+  expect(rows.map(({ tenant }) => tenant)).toEqual(expected);
+});
+
+test('status marks tenants and their host', () => {
+  const lines = renderStatus(state, new Date()).split('\n');
+  const lastCell = (name: string) =>
+    lines
+      .find((line) => line.startsWith(`${name} `))
+      ?.split(/ {2,}/)
+      .at(-1);
+  expect(['ORGANIZATION', 'provider', 'bank', 'acme', 'empty'].map(lastCell)).toEqual([
+    'TENANCY',
+    'host of 4',
+    '-',
+    'tenant of provider',
+    'tenant',
+  ]);
+});

@@ -1,0 +1,162 @@
+/** The life of a network that is one values file. The tests are one story on one chain, and run in order. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { getField, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
+import { toBeHex } from 'ethers';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { editValues, readmeNetwork, type Values } from '../src/docs/network-values.ts';
+import { shell, userEnvironment } from '../src/docs/quick-start.ts';
+import {
+  balanceOf,
+  closingCheck,
+  type FirstPayment,
+  runsClosingCheck,
+  testClosingCheck,
+} from '../src/scenario/closing-check.ts';
+import { removeNetworks } from '../src/scenario/only-example.ts';
+import { deployTokenAs, type Payer, pay, payFile } from '../src/scenario/payer.ts';
+import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+import { blockNumber, callNode } from '../src/scenario/small-network.ts';
+
+const ALPHA = { name: 'banks', organization: 'alpha' };
+const SOON = { timeout: 300_000, interval: 2_000 };
+const OWNED = ['-A', '-l', 'quorum-operator.io/consortium=banks'];
+const LOGIN = 'kubectl create token default -n banks-acme --audience quorum-operator:banks:acme';
+
+describe.skipIf(!hasCluster() || !runsClosingCheck())(
+  "a network from the README's values (QUORUM_NIGHTLY=1, GOQUORUM_BIN)",
+  { timeout: 600_000 },
+  () => {
+    let cluster: Cluster;
+    let home: string;
+    let env: NodeJS.ProcessEnv;
+    let payer: Payer;
+    let first: FirstPayment;
+
+    const file = () => join(home, 'banks.yaml');
+    const upgrade = async (edit?: (values: Values) => unknown) => {
+      if (edit) await editValues(file(), edit);
+      await shell(readmeNetwork().install.replace('banks.yaml', file()), env);
+    };
+    const reasonOf = (...resource: string[]) =>
+      getField(cluster, resource, '{.status.conditions[?(@.type=="Ready")].reason}');
+    const untilReady = async () => {
+      const members = ['quorumnodes,hsmsigners', '-A', '--all'];
+      for (const resources of [members, ['consortium/banks']])
+        await kubectlWithin(cluster, 360, ['wait', ...resources, '--for=condition=Ready']);
+    };
+    const onChain = <T>(method: string, ...params: unknown[]) =>
+      callNode<T>(cluster, ALPHA, 'validator', method, params);
+    const validators = async () => (await onChain<string[]>('istanbul_getValidators')).map((one) => one.toLowerCase());
+    const addressOf = async (bank: string) =>
+      (await getField(cluster, ['quorumnode/validator', '-n', `banks-${bank}`], '{.status.address}')).toLowerCase();
+    const head = () => onChain<{ number: string; hash: string }>('eth_getBlockByNumber', 'latest', false);
+    const expectContinues = async ({ number, hash }: { number: string; hash: string }) => {
+      await expect.poll(() => blockNumber(cluster, ALPHA, 'validator'), SOON).toBeGreaterThan(Number(number) + 2);
+      expect(await onChain('eth_getBlockByNumber', number, false)).toMatchObject({ hash });
+    };
+    const paid = (payee: string) => balanceOf(cluster, ALPHA, 'validator', { token: first.token, payee });
+    const payOnce = async (token: string, payee: string): Promise<FirstPayment> => {
+      const payment = { token, payee, amount: 7, reference: payee, payer };
+      expect(await pay(cluster, payer, payment)).toMatchObject({ state: 'mined' });
+      return payment;
+    };
+    /** The names and UIDs of the key Secrets and claims. */
+    const keysAndVolumes = async () => {
+      const path = '{range .items[*]}{.metadata.namespace}/{.metadata.name} {.metadata.uid}{"\\n"}{end}';
+      const lines = (await getField(cluster, ['secrets,pvc', '-A'], path)).split('\n');
+      return lines.filter((line) => /^banks-\w+\/(data-\S+|organization-ca|\S+-(nodekey|token|pin)) /.test(line));
+    };
+
+    beforeAll(async () => {
+      ({ cluster } = await openSharedCluster());
+      await removeNetworks(cluster);
+      home = await mkdtemp(join(tmpdir(), 'quorum-network-'));
+      env = await userEnvironment(cluster, home);
+      const { issuer } = JSON.parse(await shell('kubectl get --raw /.well-known/openid-configuration', env));
+      await writeFile(file(), readmeNetwork().values.replace(/issuer: .*/, `issuer: ${issuer}`));
+    });
+
+    afterAll(async () => {
+      if (cluster) await removeNetworks(cluster);
+      if (home) await rm(home, { recursive: true, force: true });
+    });
+
+    test('three banks seal blocks', async () => {
+      await upgrade();
+      await untilReady();
+      const addresses = await Promise.all(['alpha', 'bravo', 'charlie'].map(addressOf));
+      expect((await validators()).sort()).toEqual(addresses.sort());
+    });
+
+    test('a tenant is one more line, restarts no pod, and pays', async () => {
+      const pods = () => getField(cluster, ['pod/validator-0', '-n', 'banks-alpha'], '{.metadata.uid}');
+      const before = await pods();
+      await writeFile(file(), (await readFile(file(), 'utf8')).replace('# acme:', 'acme:'));
+      await upgrade();
+      await untilReady();
+      payer = {
+        namespace: 'banks-acme',
+        signer: 'signer',
+        password: 'test-only password',
+        jwt: () => shell(LOGIN, env),
+      };
+      await writeFile(join(home, 'password'), payer.password, { mode: 0o600 });
+      await shell(
+        `kubectl quorum signer init -n banks-acme --token-command '${LOGIN}' --new-password-file ~/password`,
+        env,
+      );
+      first = await payOnce(await deployTokenAs(cluster, payer), toBeHex(0x50_000, 20));
+      expect(await paid(first.payee)).toBe(first.amount);
+      expect(await pods()).toBe(before);
+    });
+
+    test("a removed bank's validator is voted out after a confirmation, and its keys and volumes stay", async () => {
+      const node = ['quorumnode/validator', '-n', 'banks-charlie'];
+      const [kept, staying] = [await keysAndVolumes(), await Promise.all(['alpha', 'bravo'].map(addressOf))];
+      expect(kept.filter((line) => line.startsWith('banks-charlie/'))).toHaveLength(6);
+      await upgrade(({ organizations }) => delete organizations.charlie);
+      await expect.poll(() => reasonOf(...node), SOON).toBe('RemovalNeedsConfirmation');
+      await expectContinues(await head());
+      await cluster.kubectl(['annotate', ...node, 'quorum-operator.io/confirm-removal=validator']);
+      await kubectlWithin(cluster, 240, ['wait', ...node, '--for=delete']);
+      expect((await validators()).sort()).toEqual(staying.sort());
+      await expectContinues(await head());
+      await untilReady();
+      expect(await keysAndVolumes()).toEqual(kept);
+    });
+
+    //HIBERNATE
+
+    test('a new installation after helm uninstall has the same chain, validators, keys and users', async () => {
+      const [kept, set, last] = [await keysAndVolumes(), await validators(), await head()];
+      await shell('helm uninstall banks --wait', env);
+      await expect.poll(() => getField(cluster, ['pods', ...OWNED], '{.items[*].metadata.name}'), SOON).toBe('');
+      expect(await getField(cluster, ['quorum', '-A'], '{.items[*].metadata.name}')).toBe('');
+      await upgrade();
+      await untilReady();
+      await expectContinues(last);
+      expect(await validators()).toEqual(set);
+      expect(await keysAndVolumes()).toEqual(kept);
+      const { payee, amount } = await payOnce(first.token, toBeHex(0x50_001, 20));
+      expect(await paid(payee)).toBe(amount);
+    });
+
+    test('the tenant list shows the state, account and calls of the tenant', async () => {
+      const account = await getField(
+        cluster,
+        ['hsmsigner/signer', '-n', 'banks-acme'],
+        '{.status.accounts[0].address}',
+      );
+      await expect
+        .poll(async () => JSON.parse(await shell('kubectl quorum tenants -o json', env)), SOON)
+        .toMatchObject([
+          { tenant: 'acme', host: 'alpha', state: 'Ready', accounts: [account], calls: expect.toSatisfy((n) => n > 0) },
+        ]);
+    });
+
+    testClosingCheck(() => closingCheck(cluster, ALPHA, first));
+  },
+);
