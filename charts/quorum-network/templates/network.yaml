@@ -11,6 +11,7 @@
 
 {{- if .Values.render.consortium }}
   {{- include "quorum-network.consortium" (dict "values" .Values "organizations" $organizations) }}
+  {{- include "quorum-network.keptNamespaces" (dict "values" .Values "organizations" $organizations "release" .Release) }}
 {{- end }}
 {{- range $name, $organization := $organizations }}
   {{- if not .isRemote }}

@@ -56,7 +56,14 @@ const state = {
 } as unknown as NetworkState;
 
 test("lists each tenant's state and accounts, and sums its use of the host's nodes", () => {
-  expect(renderTenants(tenantRows(consortium, state))).toMatchInlineSnapshot();
+  expect(renderTenants(tenantRows(consortium, state)).trimEnd().split('\n')).toEqual([
+    'CONSORTIUM  TENANT   HOST      STATE             NODES  CALLS  WAITS  ACCOUNTS',
+    'shared      acme     provider  Ready             3      120    3      0xacme',
+    'shared      globex   provider  HostNotServing    0      -      -      0xglobex',
+    'shared      idle     provider  Ready             1      0      0      0xidle',
+    'shared      initech  provider  AuthorityInvalid  1      0      0      0xinitech',
+    'shared      empty    -         Unknown           0      -      -      -',
+  ]);
 });
 
 test.each([

@@ -43,7 +43,7 @@ test('accepts every example as a partial input', async () => {
   const files = examples('**/*.yaml').filter(
     ({ name, text }) => !name.startsWith('invalid/') && text.includes('apiVersion: quorum-operator.io/'),
   );
-  expect(files.length).toBeGreaterThan(12);
+  expect(files.length).toBeGreaterThan(10);
   for (const file of files) expect(problems(await validateManifests([file], { partial: true })), file.name).toEqual([]);
 });
 

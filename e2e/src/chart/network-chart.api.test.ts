@@ -35,7 +35,10 @@ describe.skipIf(findHelm() === undefined)('the network chart in a cluster, with 
     );
   const upgrade = (values: Values, ...flags: string[]) =>
     helmNetwork(['upgrade', '--install', values.name, '--kubeconfig', plane.kubeconfig, ...flags], values);
-  const succeeds = async (result: ReturnType<typeof helm>) => expect(await result).toMatchObject({ code: 0 });
+  const succeeds = async (result: ReturnType<typeof helm>) => {
+    const { code, stderr } = await result;
+    expect(code, stderr).toBe(0);
+  };
   const release = (...args: string[]) => succeeds(helm([...args, '--kubeconfig', plane.kubeconfig]));
   const namespacesOf = async (kind: string) => (await items(kind, 'banks')).map(({ metadata }) => metadata.namespace);
   const untilRunning = (names: readonly string[]) =>
@@ -122,7 +125,9 @@ describe.skipIf(findHelm() === undefined)('the network chart in a cluster, with 
     await kubectl(
       'patch quorumnode validator -n plain-alpha --type=merge -p {"spec":{"rollout":{"onFailure":"RollBack"}}}',
     );
-    await kubectl('wait quorumnode/validator -n plain-alpha --for=jsonpath={.status.observedGeneration}=2');
+    await kubectl(
+      'wait quorumnode/validator -n plain-alpha --for=jsonpath={.status.conditions[0].observedGeneration}=2',
+    );
     expect(await templates()).toEqual(before);
   });
 });

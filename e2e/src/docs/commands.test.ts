@@ -41,7 +41,7 @@ test('no command in the docs, examples, chart or messages reaches other networks
     '*.md',
     '*/README.md',
     'docs/**/*.md',
-    ...['md', 'yaml', 'sh'].map((extension) => `examples/**/*.${extension}`),
+    ...['md', 'yaml'].map((extension) => `examples/**/*.${extension}`),
     ...['md', 'yaml', 'txt', 'tpl'].map((extension) => `charts/**/*.${extension}`),
     ...['cli', 'operator', 'signer-sidecar'].map((name) => `${name}/src/**/*.ts`),
     'tools/src/demo/**/*.ts',

@@ -8,6 +8,7 @@ metadata:
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
+    pod-security.kubernetes.io/enforce: restricted
     quorum-operator.io/consortium: banks
     quorum-operator.io/organization: acme
   name: banks-acme
@@ -21,6 +22,7 @@ metadata:
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
+    pod-security.kubernetes.io/enforce: restricted
     quorum-operator.io/consortium: banks
     quorum-operator.io/organization: alpha
   name: banks-alpha
@@ -34,6 +36,7 @@ metadata:
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
+    pod-security.kubernetes.io/enforce: restricted
     quorum-operator.io/consortium: banks
     quorum-operator.io/organization: alpha
   name: banks-alpha-tessera
@@ -47,6 +50,7 @@ metadata:
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
+    pod-security.kubernetes.io/enforce: restricted
     quorum-operator.io/consortium: banks
     quorum-operator.io/organization: bravo
   name: banks-bravo
