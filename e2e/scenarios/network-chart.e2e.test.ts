@@ -52,6 +52,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
     const validators = async () => (await onChain<string[]>('istanbul_getValidators')).map((one) => one.toLowerCase());
     const addressOf = async (bank: string) =>
       (await getField(cluster, ['quorumnode/validator', '-n', `banks-${bank}`], '{.status.address}')).toLowerCase();
+    const account = () => getField(cluster, ['hsmsigner/signer', '-n', 'banks-acme'], '{.status.accounts[0].address}');
     const head = () => onChain<{ number: string; hash: string }>('eth_getBlockByNumber', 'latest', false);
     const expectContinues = async ({ number, hash }: { number: string; hash: string }) => {
       await expect.poll(() => blockNumber(cluster, ALPHA, 'validator'), SOON).toBeGreaterThan(Number(number) + 2);
@@ -128,7 +129,31 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       expect(await keysAndVolumes()).toEqual(kept);
     });
 
-    //HIBERNATE
+    test('a file that is pending when the network hibernates is mined once after it wakes', async () => {
+      const payees = Array.from({ length: 20 }, (_, row) => toBeHex(0x60_000 + row, 20));
+      // Without one of the two validators, no block can take the file.
+      const atBravo = (...args: string[]) => cluster.kubectl([...args, '-n', 'banks-bravo']);
+      await atBravo('create', 'quota', 'none', '--hard=pods=0');
+      await kubectlWithin(cluster, 60, ['delete', 'pod', 'validator-0', '-n', 'banks-bravo']);
+      await payFile(cluster, payer, first.token, payees);
+      const pending = async () => Number((await onChain<{ pending: string }>('txpool_status')).pending);
+      await expect.poll(pending, SOON).toBe(payees.length);
+      const last = await head();
+
+      await upgrade(({ consortium }) => Object.assign(consortium, { hibernate: true }));
+      await expect.poll(() => reasonOf('consortium/banks'), SOON).toBe('Hibernated');
+      const running = ['pods', ...OWNED, '--field-selector=status.phase!=Succeeded'];
+      expect(await getField(cluster, running, '{.items[*].metadata.name}')).toBe('');
+      await atBravo('delete', 'quota', 'none');
+
+      await upgrade(({ consortium }) => delete consortium.hibernate);
+      await expect.poll(() => reasonOf('consortium/banks'), SOON).toBe('Running');
+      await untilReady();
+      await expect.poll(() => Promise.all(payees.map(paid)), SOON).toEqual(payees.map(() => 1));
+      await expectContinues(last);
+      // The token's creation, the first payment and the rows are all that the account has sent.
+      expect(Number(await onChain('eth_getTransactionCount', await account(), 'pending'))).toBe(2 + payees.length);
+    });
 
     test('a new installation after helm uninstall has the same chain, validators, keys and users', async () => {
       const [kept, set, last] = [await keysAndVolumes(), await validators(), await head()];
@@ -145,15 +170,10 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
     });
 
     test('the tenant list shows the state, account and calls of the tenant', async () => {
-      const account = await getField(
-        cluster,
-        ['hsmsigner/signer', '-n', 'banks-acme'],
-        '{.status.accounts[0].address}',
-      );
       await expect
         .poll(async () => JSON.parse(await shell('kubectl quorum tenants -o json', env)), SOON)
         .toMatchObject([
-          { tenant: 'acme', host: 'alpha', state: 'Ready', accounts: [account], calls: expect.toSatisfy((n) => n > 0) },
+          { tenant: 'acme', host: 'alpha', state: 'Ready', accounts: [await account()], calls: expect.toSatisfy((n) => n > 0) },
         ]);
     });
 
