@@ -22,6 +22,8 @@ import { blockNumber, callNode } from '../src/scenario/small-network.ts';
 
 const ALPHA = { name: 'banks', organization: 'alpha' };
 const SOON = { timeout: 300_000, interval: 2_000 };
+/** In base units. */
+const ONE_TOKEN = 1_000_000;
 const OWNED = ['-A', '-l', 'quorum-operator.io/consortium=banks'];
 const LOGIN = 'kubectl create token default -n banks-acme --audience quorum-operator:banks:acme';
 
@@ -149,7 +151,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       await upgrade(({ consortium }) => delete consortium.hibernate);
       await expect.poll(() => reasonOf('consortium/banks'), SOON).toBe('Running');
       await untilReady();
-      await expect.poll(() => Promise.all(payees.map(paid)), SOON).toEqual(payees.map(() => 1));
+      await expect.poll(() => Promise.all(payees.map(paid)), SOON).toEqual(payees.map(() => ONE_TOKEN));
       await expectContinues(last);
       // The token's creation, the first payment and the rows are all that the account has sent.
       expect(Number(await onChain('eth_getTransactionCount', await account(), 'pending'))).toBe(2 + payees.length);
@@ -173,7 +175,13 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       await expect
         .poll(async () => JSON.parse(await shell('kubectl quorum tenants -o json', env)), SOON)
         .toMatchObject([
-          { tenant: 'acme', host: 'alpha', state: 'Ready', accounts: [await account()], calls: expect.toSatisfy((n) => n > 0) },
+          {
+            tenant: 'acme',
+            host: 'alpha',
+            state: 'Ready',
+            accounts: [await account()],
+            calls: expect.toSatisfy((n) => n > 0),
+          },
         ]);
     });
 

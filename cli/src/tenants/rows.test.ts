@@ -47,7 +47,8 @@ const state = {
     member('starting', ['acme']),
   ],
   hsmSigners: [
-    ...['acme', 'idle', 'initech'].map((name) => signer(name, 'True', 'Serving')),
+    ...['acme', 'initech'].map((name) => signer(name, 'True', 'Serving')),
+    signer('idle', 'True', 'Hibernated'),
     signer('globex', 'False', 'HostNotServing'),
   ],
   tesseraNodes: [],
@@ -60,7 +61,7 @@ test("lists each tenant's state and accounts, and sums its use of the host's nod
     'CONSORTIUM  TENANT   HOST      STATE             NODES  CALLS  WAITS  ACCOUNTS',
     'shared      acme     provider  Ready             3      120    3      0xacme',
     'shared      globex   provider  HostNotServing    0      -      -      0xglobex',
-    'shared      idle     provider  Ready             1      0      0      0xidle',
+    'shared      idle     provider  Hibernated        1      0      0      0xidle',
     'shared      initech  provider  AuthorityInvalid  1      0      0      0xinitech',
     'shared      empty    -         Unknown           0      -      -      -',
   ]);

@@ -1,4 +1,5 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { reportsServing } from '@quorum-operator/common/api/hibernation.ts';
 import { acceptedBy } from '@quorum-operator/common/api/standing.ts';
 import { namespaceOf } from '../cluster/namespaces.ts';
 import type { NetworkState } from '../cluster/read.ts';
@@ -10,7 +11,7 @@ export interface TenantRow {
   readonly tenant: string;
   /** Absent for a declared tenant that no node lists, and whose signer names no host. */
   readonly host: string | undefined;
-  /** `Ready`, the reason of the first problem, or `Unknown` without a signer that has reported. */
+  /** `Ready`, the reason why it does not serve, or `Unknown` without a signer that has reported. */
   readonly state: string;
   /** Addresses of the accounts. */
   readonly accounts: readonly string[];
@@ -43,13 +44,14 @@ export function tenantRows(
       const sum = (field: 'calls' | 'waits') =>
         reports.length === 0 ? undefined : used.reduce((total, one) => total + one[field], 0);
       const hosted = signers.filter(({ spec }) => spec.host?.organization === host);
-      const ready = hosted.map((signer) => conditionOf(signer, 'Ready'));
-      const isReady = ready.length > 0 && ready.every((one) => one?.status === 'True');
+      const troubled = hosted.filter((signer) => !reportsServing(signer));
+      const isReady = hosted.length > 0 && troubled.length === 0;
+      const reason = troubled.map((signer) => conditionOf(signer, 'Ready')?.reason)[0];
       return {
         consortium: consortium.metadata.name,
         tenant: name,
         host,
-        state: problem ?? (isReady ? 'Ready' : (ready.find((one) => one?.status !== 'True')?.reason ?? 'Unknown')),
+        state: problem ?? (isReady ? 'Ready' : (reason ?? 'Unknown')),
         accounts: hosted.flatMap(({ status }) => status?.accounts ?? []).map(({ address }) => address),
         nodes: nodes.map(({ metadata }) => metadata.name),
         calls: sum('calls'),
