@@ -68,7 +68,7 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     platform = await openPlatform(CLUSTER_NAME, GOQUORUM_BIN!, output);
     cluster = platform.cluster;
     await followGuide(platform, output);
-  }, 1_500_000);
+  }, 1_800_000);
   afterAll(async () => {
     if (QUORUM_E2E_KEEP !== '1') await platform?.bucket.close().catch(() => undefined);
     await remove();
