@@ -12,11 +12,11 @@ import { staleness } from '../checklist/view.ts';
 import { type Freshness, renderFreshness } from '../cluster/freshness.ts';
 import { namespaceOf, noneFound, organizationsIn } from '../cluster/namespaces.ts';
 import { type ChecklistHeartbeat, membersOf, type NetworkState, withMembers } from '../cluster/read.ts';
-import { type TenantRow, tenancyOf, tenantRows } from '../tenants/rows.ts';
 import { blockCell, isSealing, renderChain, renderSealing, validatorsOfOrganization } from './chain.ts';
 import { conditionOf, qualifiedName, type Resource } from './conditions.ts';
 import { withControls } from './controls.ts';
 import { type Problem, problemsOf, renderProblem, warningsAbout } from './problems.ts';
+import { type TenantRow, tenancyOf, tenantRows } from './tenancies.ts';
 
 type Row = readonly string[];
 

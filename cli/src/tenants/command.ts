@@ -6,7 +6,7 @@ import { table } from '../base/table.ts';
 import { readFreshness, renderFreshness } from '../cluster/freshness.ts';
 import { namespaceOptions, namespacesOf, noneFound } from '../cluster/namespaces.ts';
 import { readNetwork, withConsortium } from '../cluster/read.ts';
-import { rowsIn, type TenantRow, tenantRows } from './rows.ts';
+import { rowsIn, type TenantRow, tenantRows } from '../status/tenancies.ts';
 
 export function renderTenants(rows: readonly TenantRow[]): string {
   return table([

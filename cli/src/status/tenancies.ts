@@ -3,7 +3,7 @@ import { reportsServing } from '@quorum-operator/common/api/hibernation.ts';
 import { acceptedBy } from '@quorum-operator/common/api/standing.ts';
 import { namespaceOf } from '../cluster/namespaces.ts';
 import type { NetworkState } from '../cluster/read.ts';
-import { conditionOf } from '../status/conditions.ts';
+import { conditionOf } from './conditions.ts';
 
 /** One organization at one host. */
 export interface TenantRow {

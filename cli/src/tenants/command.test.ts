@@ -2,8 +2,8 @@ import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { expect, test } from 'vitest';
 import type { NetworkState } from '../cluster/read.ts';
 import { renderStatus } from '../status/report.ts';
+import { rowsIn, tenantRows } from '../status/tenancies.ts';
 import { renderTenants } from './command.ts';
-import { rowsIn, tenantRows } from './rows.ts';
 
 const resource = (kind: string, organization: string, name: string, spec: object, status?: object) => ({
   kind,
