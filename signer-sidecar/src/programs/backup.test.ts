@@ -53,7 +53,7 @@ const UNKNOWN = { ...NOTHING, nodeKeys: [{ secret: 'member-nodekey', address: `0
 async function backup(
   day: number,
   changes: Partial<BackupConfig> = {},
-  steps: readonly ('write' | 'prove')[] = ['write', 'prove'],
+  steps: readonly ('copy' | 'write' | 'prove')[] = ['write', 'prove'],
 ): Promise<Outcome | undefined> {
   const date = String(day).padStart(2, '0');
   const [file, log] = [join(folder, 'config.json'), join(folder, 'last-words')];
@@ -72,6 +72,23 @@ async function backup(
   const message = readFileSync(log, 'utf8');
   return message === '' ? undefined : (JSON.parse(message) as Outcome);
 }
+
+it("copies chain data without the bucket's credentials, which its container does not mount", async () => {
+  const chaindata = join(folder, 'chain', 'geth', 'chaindata');
+  mkdirSync(chaindata, { recursive: true });
+  writeFileSync(join(chaindata, 'CURRENT'), 'MANIFEST-000001');
+  const chain = { directory: join(folder, 'chain'), node: 'member', block: 1, trialDirectory: join(folder, 'trial') };
+  const destination = {
+    kind: 's3',
+    endpoint: 'https://s3.example',
+    bucket: 'backups',
+    folder: 'demo',
+    region: 'us-east-1',
+    credentialsDirectory: join(folder, 'not-mounted'),
+  } as const;
+  expect(await backup(1, { chain, destination }, ['copy'])).toBeUndefined();
+  expect(readdirSync(config.spoolDirectory)).toContain('chain.tar.gz.age');
+});
 
 describe('failed backups', () => {
   it('failed backups leave no archive when a verified backup exists', async () => {

@@ -16,7 +16,7 @@ import { dnsProblem } from '../adapters/dns.ts';
 import { createLogger } from '../base/log.ts';
 import { loadTessera } from '../features/backup/load-tessera.ts';
 import { sendDump } from '../features/backup/send-dump.ts';
-import { steps } from '../features/backup/steps.ts';
+import { copy, steps } from '../features/backup/steps.ts';
 
 const TERMINATION_LOG = '/dev/termination-log';
 
@@ -25,6 +25,12 @@ export async function runBackup(step: BackupStep, configFile: string, terminatio
   const log = createLogger('info', `backup-${step}`);
   try {
     const config = readBackupConfig(configFile);
+    if (step === 'copy') {
+      // This container runs as geth's user, and mounts neither the destination nor its credentials.
+      await copy(config);
+      log.info(doneMessages.copy);
+      return;
+    }
     const destination = openDestination(config.destination);
     const tidy = () =>
       removeLeftovers(destination, config.backup.name).catch((err: unknown) =>

@@ -26,9 +26,10 @@ const MAX_REPORTED = 30;
 /** Deadline for a node that was stopped for the copy to come back. */
 const GATEWAY_RETURN_MS = 600_000;
 
+/** The steps that use the destination. */
 export const steps: Readonly<
-  Record<BackupStep, (config: BackupConfig, destination: Destination) => Promise<Outcome | undefined>>
-> = { copy, write, unpack, prove: tryRestore };
+  Record<Exclude<BackupStep, 'copy'>, (config: BackupConfig, destination: Destination) => Promise<Outcome | undefined>>
+> = { write, unpack, prove: tryRestore };
 
 /**
  * Returns the recipients. For the restore test, adds a key that exists only in this pod's memory, created by the first
