@@ -63,7 +63,10 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
     const paid = (payee: string) => balanceOf(cluster, ALPHA, 'validator', { token: first.token, payee });
     const payOnce = async (token: string, payee: string): Promise<FirstPayment> => {
       const payment = { token, payee, amount: 7, reference: payee, payer };
-      expect(await pay(cluster, payer, payment)).toMatchObject({ state: 'mined' });
+      // After its database restarts, a signer waits up to 30 seconds for the gateways that are gone.
+      await expect
+        .poll(() => pay(cluster, payer, payment, '--idempotency-key', payee), { ...SOON, timeout: 120_000 })
+        .toMatchObject({ state: 'mined' });
       return payment;
     };
     /** The names and UIDs of the key Secrets and claims. */
