@@ -408,13 +408,15 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
       }
       // Beside nine kubelets, the backup Job alone can take as long as the checklist is given.
       await kubectl('wait', 'quorumbackup/nightly', ...inNamespace, '--for=condition=Ready', '--timeout=300s');
+      // The member was stopped for the copy of its chain data.
+      await kubectl('wait', 'quorumnode/alpha-member', ...inNamespace, '--for=condition=Ready', '--timeout=180s');
       await waitForChecklist([
         // The HSM's backup and the offline copy of a bucket in the cluster cannot be observed, so they are attested.
         { id: 'user.key-backup', name: 'alpha', verdict: 'Attested' },
         { id: 'tessera.key-backup', name: TESSERA, verdict: 'Attested' },
         { id: 'logs.backup', name: 'alpha-signer', verdict: 'Pass' },
       ]);
-    }, 600_000);
+    }, 780_000);
   });
 
   test("the guide's first administrator sends a transaction that is mined", async () => {
