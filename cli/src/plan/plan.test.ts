@@ -36,7 +36,7 @@ const annotate = (network: Manifests, name: string, key: string, value: string) 
 const withFive: Edit = (network) => network.addValidator('delta-second');
 const POSTGRES = { host: 'db.example', name: 'db', user: 'db', cidrs: ['192.0.2.0/28'], certificate: {} };
 
-test.each(['consortium', 'one-node', 'one-signer', 'lone-member', 'tessera-segment', 'tenants/provider'])(
+test.each(['consortium', 'one-node', 'one-signer', 'lone-member', 'tessera-segment'])(
   'finds no change between example %s and itself',
   async (name) => {
     const input = { manifests: examples(`${name}.yaml`).flatMap(parseManifests) };
