@@ -467,4 +467,5 @@ test('a hibernated network is healthy, and its unknown controls are no problem',
     Object.assign(status!, { checklist, conditions: [condition('Ready', 'True', 'Hibernated', 'It is hibernated.')] });
   expect(isHealthy(state, now)).toBe(true);
   expect(renderStatus(state, now)).toMatch(/^Chain: +Hibernated.* 103$/m);
+  expect(renderStatus(state, now)).not.toMatch(/\b(Ready|yes)\b/);
 });

@@ -1,5 +1,6 @@
 import type { QuorumBackup } from '@quorum-operator/common/api/backup.ts';
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
+import { HIBERNATED } from '@quorum-operator/common/api/hibernation.ts';
 import type { HsmSigner } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { QuorumNode } from '@quorum-operator/common/api/quorum-node.ts';
 import { acceptedBy } from '@quorum-operator/common/api/standing.ts';
@@ -187,11 +188,13 @@ function organizationRows(
 function readiness(resource: Resource): string {
   const ready = conditionOf(resource, 'Ready');
   if (ready === undefined) return 'no status yet';
+  if (ready.reason === HIBERNATED) return HIBERNATED;
   return ready.status === 'True' ? 'Ready' : `not Ready (${ready.reason})`;
 }
 
 function yesNo(resource: Resource, type: string): string {
-  const status = conditionOf(resource, type)?.status;
+  const { status, reason } = conditionOf(resource, type) ?? {};
+  if (reason === HIBERNATED) return 'hibernated';
   return status === undefined ? '-' : status === 'True' ? 'yes' : status === 'False' ? 'no' : 'unknown';
 }
 

@@ -3,6 +3,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { isHibernating } from '@quorum-operator/common/api/hibernation.ts';
 import { membershipFinding } from '@quorum-operator/common/api/membership.ts';
+import { CONSORTIUMS } from '@quorum-operator/common/api/resources.ts';
 import type { MemberResource } from '@quorum-operator/common/api/standing.ts';
 import type { Verdict } from '../../runtime/conditions.ts';
 import type { Outcome } from '../../runtime/controller.ts';
@@ -20,7 +21,7 @@ export function hibernatingConsortium(
   { informers }: Pick<ControllerDeps, 'informers'>,
   resource: MemberResource,
 ): Consortium | undefined {
-  const consortium = informers.consortiums.get({ name: resource.spec.consortiumRef.name });
+  const consortium = informers.of(CONSORTIUMS).get({ name: resource.spec.consortiumRef.name });
   return isHibernating(consortium) && standing(informers, resource) !== 'misplaced' ? consortium : undefined;
 }
 
@@ -52,7 +53,7 @@ export async function unlessHibernating(
 function verdictWhileStopped(deps: GateDeps, resource: MemberResource): Verdict | undefined {
   const consortium = hibernatingConsortium(deps, resource);
   if (consortium) return memberVerdict(resource, consortium);
-  const exists = deps.informers.consortiums.get({ name: resource.spec.consortiumRef.name }) !== undefined;
+  const exists = deps.informers.of(CONSORTIUMS).get({ name: resource.spec.consortiumRef.name }) !== undefined;
   if (exists || scaledDown(deps, resource).length === 0) return undefined;
   const { reason, message } = membershipFinding(resource, undefined)!;
   return { kind: 'progressing', reason, message };
