@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
-import { toBeHex } from 'ethers';
+import { formatUnits, toBeHex } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { editValues, setEntries, type Values } from '../src/docs/network-values.ts';
 import { blocksUnder, commandsUnder } from '../src/docs/page.ts';
@@ -307,7 +307,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       const [moveFunds, takeRecords] = blocksUnder(TENANT_PAGE, 'Leave', 'sh').map((block) =>
         block
           .replaceAll('<token-address>', token)
-          .replace('<balance>', String(balance))
+          .replace('<balance>', formatUnits(balance, 6))
           .replace('<new-address>', successor),
       );
       await shell(moveFunds!, env);
