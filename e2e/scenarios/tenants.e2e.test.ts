@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { type Images, imageOf } from '@quorum-operator/tools/demo/install.ts';
-import { toBeHex } from 'ethers';
+import { formatUnits, toBeHex } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { editValues, setEntries, type Values } from '../src/docs/network-values.ts';
 import { blocksUnder, commandsUnder } from '../src/docs/page.ts';
@@ -176,7 +176,11 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
         '-p',
         consent,
       ]);
-      await shell(commandsUnder(TENANT_PAGE, 'Log in'), env);
+      // A signer that has just become Ready can still answer database_unavailable.
+      for (const tenant of TENANTS) {
+        const logIn = commandsUnder(TENANT_PAGE, 'Log in').replace(TENANTS.join(' '), tenant);
+        await expect.poll(() => shell(logIn, env), { ...SOON, timeout: 90_000 }).toContain('first administrator');
+      }
       expect(await nodePods()).toBe(before);
       expect(await conditionOf('Ready')).toBe('Running');
       expect(await conditionOf('TenantsHealthy')).toBe('TenantDegraded');
@@ -307,7 +311,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       const [moveFunds, takeRecords] = blocksUnder(TENANT_PAGE, 'Leave', 'sh').map((block) =>
         block
           .replaceAll('<token-address>', token)
-          .replace('<balance>', String(balance))
+          .replace('<balance>', formatUnits(balance, 6))
           .replace('<new-address>', successor),
       );
       await shell(moveFunds!, env);
