@@ -427,6 +427,10 @@ rules:
   - apiGroups: [quorum-operator.io]
     resources: [consortiums, checklistreports]
     verbs: [get, list, watch]
+  # Lets plan check that a volume can grow, if the role is bound cluster-wide.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
   # Reads who has permissions in the namespace.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, rolebindings]
@@ -468,10 +472,14 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: "quorum-operator-0.8.0"
 rules:
-  # Runs status, validators, rollout status and checklist.
+  # Runs status, plan, validators, rollout status and checklist.
   - apiGroups: [quorum-operator.io]
     resources: [consortiums, checklistreports]
     verbs: [get, list, watch]
+  # Lets plan check that a volume can grow.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
 ---
 # Source: quorum-operator/templates/user-roles.yaml
 # For commands that call a gateway. Bind it only in a namespace reserved for relays: a Job can read its namespace's Secrets.

@@ -688,6 +688,7 @@ describe('the successor of a stopped pod', () => {
 
 it.each([
   ['waits for the change to reach a member', { outdatedSeconds: 1 }, 'wait'],
+  ['restarts at once if its gateway cannot sign', { outdatedSeconds: 0, isSuperseded: true }, 'restart'],
   ['restarts once the change has had time to reach a member', { outdatedSeconds: 4 }, 'restart'],
   [
     'restarts at once in a network without members',

@@ -182,7 +182,18 @@ function decideStop(input: RolloutInput): Rollout {
   }
   const first = nodeAhead(input, 'Signer');
   if (first) return wait(`node ${first.name} restarts first, because another gateway of its signer has been upgraded.`);
-  return restartsAsValidator(input) ? validatorRollout(input, stopBecause) : memberRollout(input, stopBecause);
+  if (!restartsAsValidator(input)) return memberRollout(input, stopBecause);
+  const decision = validatorRollout(input, stopBecause);
+  return decision.kind === 'restart' && mayOvertakeMembers(input)
+    ? wait('the change may not have reached the members yet, and members restart before validators.')
+    : decision;
+}
+
+/** Time for one edit of the Consortium, or one apply of several nodes, to reach every node's StatefulSet. */
+const SPREAD_SECONDS = 4;
+
+function mayOvertakeMembers({ outdatedSeconds = SPREAD_SECONDS, others, fresh, isSuperseded }: RolloutInput): boolean {
+  return outdatedSeconds < SPREAD_SECONDS && fresh === true && !isSuperseded && !others.every(restartsAsValidator);
 }
 
 /** Finds a node of the given stage that must restart before this one. The order does not apply to drains and copies. */
@@ -212,9 +223,6 @@ function memberRollout(input: RolloutInput, stopBecause: (why: string) => Rollou
 /** Time until every other node's status has been refreshed. A serving node is reconciled twice a minute. */
 const STATUS_REFRESH_SECONDS = 40;
 
-/** Time for one edit of the Consortium, or one apply of several nodes, to reach every node's StatefulSet. */
-const SPREAD_SECONDS = 4;
-
 function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rollout): Rollout {
   const { seals, others, pod } = input;
   if (input.fresh === false) {
@@ -226,8 +234,6 @@ function validatorRollout(input: RolloutInput, stopBecause: (why: string) => Rol
   }
   const members = nodeAhead(input, 'Member');
   if (members) return wait(`member ${members.name} is also outdated, and members restart before validators.`);
-  if ((input.outdatedSeconds ?? SPREAD_SECONDS) < SPREAD_SECONDS && !others.every(restartsAsValidator))
-    return wait('the change may not have reached the members yet, and members restart before validators.');
   const isRepair = (input.onlyGatewayCrashes || input.unreadable) && pod?.revision === 'outdated';
   if (!seals) {
     if (isRepair && input.onlyGatewayCrashes && input.isOnlyNode)
