@@ -1,5 +1,6 @@
 import type { HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import type { ContainerStatus } from '@quorum-operator/common/kube/manifests.ts';
+import type { Condition } from '@quorum-operator/common/kube/types.ts';
 import { partial } from '@quorum-operator/common/test/manifests.ts';
 import { describe, expect, it } from 'vitest';
 import {
@@ -258,6 +259,18 @@ describe('the HsmSigner status', () => {
     return verdict(observed, findings, tokenStep(observed, findings, now));
   };
   const withToken = { token: createdToken, pin: pins } as const;
+
+  it('becomes Ready only once its gateways can use the provisioned database, and then stays Ready', () => {
+    const reporting = (databaseReady: boolean) => ({
+      ...withToken,
+      postgres: { pod: readyPod() },
+      gateways: [{ node: 'alpha-member', signing: { accounts: [], hsmReady: true, databaseReady } }],
+    });
+    expect(verdictOf(reporting(false))).toMatchObject({ kind: 'progressing', reason: 'DatabaseStarting' });
+    expect(verdictOf(reporting(true)).kind).toBe('ready');
+    const conditions = [partial<Condition>({ type: 'Ready', status: 'True', reason: 'Usable' })];
+    expect(verdictOf({ ...reporting(false), signer: signer({}, { ...knownStatus, conditions }) }).kind).toBe('ready');
+  });
 
   it('reports Ready once the token exists and any provisioned database is ready', () => {
     expect(verdictOf(withToken)).toMatchObject({ kind: 'progressing', reason: 'DatabaseStarting' });

@@ -19,7 +19,7 @@ type Deps = Pick<ControllerDeps, 'informers' | 'gateways' | 'now'>;
 export function isSettled({ metadata, spec }: HsmSigner, report: GatewayPolicies['signing']): boolean {
   const { policies, identity, uncompared, databaseReady } = report ?? {};
   if (policies?.hash !== policiesHash(spec.policies, policySettings(spec)) || policies.error) return false;
-  if (identity === undefined) return databaseReady !== false;
+  if (identity === undefined || databaseReady === false) return databaseReady !== false;
   return identity.state === 'serving' && !uncompared && metadata.annotations?.[CLOSE_DATABASE] !== identity.id;
 }
 

@@ -1,3 +1,4 @@
+import { reportsServing } from '@quorum-operator/common/api/hibernation.ts';
 import type { HsmSigner, HsmSignerStatus } from '@quorum-operator/common/api/hsm-signer.ts';
 import { objectNames } from '@quorum-operator/common/base/names.ts';
 import type { TokenFile, TokenKey } from '@quorum-operator/common/contracts/token-file.ts';
@@ -54,6 +55,7 @@ export function verdict(observation: SignerObservation, findings: readonly Findi
     fenceVerdict(observation) ??
     blameDns(crashVerdict(observation) ?? podsVerdict(observation), dnsOf(observation)) ??
     accountsVerdict(tokenStatus(observation, findings).accounts) ??
+    connectionVerdict(observation) ??
     usable(observation)
   );
 }
@@ -91,6 +93,14 @@ function databaseVerdict({ signer, postgres }: SignerObservation): Verdict | und
   return failure || crash?.repeats
     ? failing(reasons.DatabaseFailing, message)
     : progressing(reasons.DatabaseStarting, message);
+}
+
+/** Gateways connect and migrate only after a provisioned database has started, and their pods are Ready meanwhile. */
+function connectionVerdict({ signer, postgres, gateways = [] }: SignerObservation): Verdict | undefined {
+  const waiting = gateways.find(({ signing }) => signing?.databaseReady === false);
+  if (!postgres || !waiting || reportsServing(signer)) return undefined;
+  const cause = waiting.signing?.lastError === undefined ? '' : `: ${waiting.signing.lastError.replace(/\.$/, '')}`;
+  return progressing(reasons.DatabaseStarting, `Gateway ${waiting.node} cannot use the database yet${cause}.`);
 }
 
 function usable({ signer, token }: SignerObservation): Verdict {
