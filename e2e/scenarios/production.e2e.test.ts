@@ -318,12 +318,11 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
         // The member's new pod is pending too. Tessera must not take the only host that has the member's volume.
         await bind(memberHost, 'alpha-member-0', tesseraRef.namespace);
         await untaint(others);
-        await ready();
-        expect(await kubeNodeOf(...tessera)).not.toBe(kubeNode);
-        // The operator queries the Tessera sidecar shortly after the pod becomes Ready.
+        // The stand-in's database is empty, so a pod that has started and reached it refuses to serve.
         await expect
-          .poll(() => conditionOf(cluster, tesseraRef, 'DatabaseReachable'), { timeout: 30_000, interval: 500 })
-          .toMatch(/^True .* at payloads-rw\./);
+          .poll(() => conditionOf(cluster, tesseraRef, 'Ready'), { timeout: 300_000, interval: 1_000 })
+          .toMatch(/^False DatabaseMissing: .* at payloads-rw\./);
+        expect(others).toContain(await kubeNodeOf(...tessera));
       } finally {
         await untaint(others);
         await use({ clusterRef: null, postgres });
