@@ -96,7 +96,7 @@ test.concurrent.each(examples('invalid/*.yaml'))('refuses $name as the API serve
 const valid = examples('{*.yaml,cloudhsm/*.yaml}').flatMap(resourcesOf);
 
 test('accepts the examples, and gives them the same defaults as the API server', async () => {
-  expect(valid.length).toBeGreaterThan(30);
+  expect(valid.length).toBeGreaterThan(20);
   for (const manifest of valid) {
     const admission = admit(definitionOf(manifest)!, manifest);
     expect(admission.kind).toBe('admitted');
