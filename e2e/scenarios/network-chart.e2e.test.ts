@@ -1,13 +1,20 @@
-/** The life of a network that is one values file. The tests are one story on one chain, and run in order. */
+/** The life of a network that is one values file. For each tool, the tests are one story on one chain, and run in order. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import { getField, kubectlWithin } from '@quorum-operator/tools/cluster/kubectl.ts';
+import { consoleOutput } from '@quorum-operator/tools/demo/output.ts';
 import { toBeHex } from 'ethers';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { editValues, readmeNetwork, type Values } from '../src/docs/network-values.ts';
 import { shell, userEnvironment } from '../src/docs/quick-start.ts';
+import { deliverWithArgoCd } from '../src/gitops/argocd.ts';
+import { deliverWithFlux } from '../src/gitops/flux.ts';
+import type { ChartDelivery, PipelineOptions } from '../src/gitops/pipeline.ts';
+import { Processes } from '../src/gitops/processes.ts';
+import { Repository } from '../src/gitops/repository.ts';
 import {
   balanceOf,
   closingCheck,
@@ -17,7 +24,7 @@ import {
 } from '../src/scenario/closing-check.ts';
 import { removeNetworks } from '../src/scenario/only-example.ts';
 import { deployTokenAs, type Payer, pay, payFile } from '../src/scenario/payer.ts';
-import { hasCluster, openSharedCluster } from '../src/scenario/shared-cluster.ts';
+import { openSharedCluster } from '../src/scenario/shared-cluster.ts';
 import { blockNumber, callNode } from '../src/scenario/small-network.ts';
 
 const ALPHA = { name: 'banks', organization: 'alpha' };
@@ -27,10 +34,28 @@ const ONE_TOKEN = 1_000_000;
 const OWNED = ['-A', '-l', 'quorum-operator.io/consortium=banks'];
 const LOGIN = 'kubectl create token default -n banks-acme --audience quorum-operator:banks:acme';
 
-describe.skipIf(!hasCluster() || !runsClosingCheck())(
-  "a network from the README's values (QUORUM_NIGHTLY=1, GOQUORUM_BIN)",
+async function deliverWithHelm(_: PipelineOptions, env: NodeJS.ProcessEnv): Promise<ChartDelivery> {
+  return {
+    apply: async (values) => void (await shell(readmeNetwork().install.replace('banks.yaml', values), env)),
+    // The README's command returns when the values are applied, and checks no health.
+    problem: async () => undefined,
+    remove: async () => void (await shell('helm uninstall banks --wait', env)),
+    uninstall: async () => undefined,
+  };
+}
+
+const TOOLS = [
+  { name: 'Helm', start: deliverWithHelm },
+  { name: 'Argo CD', start: deliverWithArgoCd },
+  { name: 'Flux', start: deliverWithFlux },
+];
+
+describe.skipIf(!runsClosingCheck()).each(TOOLS)(
+  "a network from the README's values, with $name (QUORUM_NIGHTLY=1, GOQUORUM_BIN)",
   { timeout: 600_000 },
-  () => {
+  (tool) => {
+    let processes: Processes;
+    let delivery: ChartDelivery;
     let cluster: Cluster;
     let home: string;
     let env: NodeJS.ProcessEnv;
@@ -40,11 +65,13 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
     const file = () => join(home, 'banks.yaml');
     const upgrade = async (edit?: (values: Values) => unknown) => {
       if (edit) await editValues(file(), edit);
-      await shell(readmeNetwork().install.replace('banks.yaml', file()), env);
+      await delivery.apply(file());
     };
+    const untilHealthy = () => expect.poll(delivery.problem, SOON).toBeUndefined();
     const reasonOf = (...resource: string[]) =>
       getField(cluster, resource, '{.status.conditions[?(@.type=="Ready")].reason}');
     const untilReady = async () => {
+      await untilHealthy();
       const members = ['quorumnodes,hsmsigners', '-A', '--all'];
       for (const resources of [members, ['consortium/banks']])
         await kubectlWithin(cluster, 360, ['wait', ...resources, '--for=condition=Ready']);
@@ -83,9 +110,18 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       env = await userEnvironment(cluster, home);
       const { issuer } = JSON.parse(await shell('kubectl get --raw /.well-known/openid-configuration', env));
       await writeFile(file(), readmeNetwork().values.replace(/issuer: .*/, `issuer: ${issuer}`));
-    });
+      const { line: log } = consoleOutput();
+      await ensureSystemPrograms(['git', 'setpriv'], log);
+      processes = new Processes(home);
+      const repository = await Repository.create(join(home, 'repository'));
+      delivery = await tool.start({ cluster, repository, processes, log }, env);
+    }, 3_600_000);
+
+    beforeEach(({ onTestFailed }) => onTestFailed(async () => console.error(await processes.logs())));
 
     afterAll(async () => {
+      await processes?.stop();
+      await delivery?.uninstall();
       if (cluster) await removeNetworks(cluster);
       if (home) await rm(home, { recursive: true, force: true });
     });
@@ -147,6 +183,7 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
 
       await upgrade(({ consortium }) => Object.assign(consortium, { hibernate: true }));
       await expect.poll(() => reasonOf('consortium/banks'), SOON).toBe('Hibernated');
+      await untilHealthy();
       const running = ['pods', ...OWNED, '--field-selector=status.phase!=Succeeded'];
       expect(await getField(cluster, running, '{.items[*].metadata.name}')).toBe('');
       await atBravo('delete', 'quota', 'none');
@@ -160,9 +197,9 @@ describe.skipIf(!hasCluster() || !runsClosingCheck())(
       expect(Number(await onChain('eth_getTransactionCount', await account(), 'pending'))).toBe(2 + payees.length);
     });
 
-    test('a new installation after helm uninstall has the same chain, validators, keys and users', async () => {
+    test('a new installation after an uninstall has the same chain, validators, keys and users', async () => {
       const [kept, set, last] = [await keysAndVolumes(), await validators(), await head()];
-      await shell('helm uninstall banks --wait', env);
+      await delivery.remove();
       await expect.poll(() => getField(cluster, ['pods', ...OWNED], '{.items[*].metadata.name}'), SOON).toBe('');
       expect(await getField(cluster, ['quorum', '-A'], '{.items[*].metadata.name}')).toBe('');
       await upgrade();

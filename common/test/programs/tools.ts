@@ -54,6 +54,8 @@ export const VERSIONS = {
   externalSnapshotter: 'v8.7.0',
   argoCd: 'v3.2.0',
   kustomizeController: 'v1.7.3',
+  // The first version with Helm 4. It needs Go 1.26.
+  helmController: 'v1.5.0',
   traefik: '3.7.1',
   // The version that this Traefik is built with. Only its CRDs are used.
   gatewayApi: 'v1.5.1',
@@ -64,7 +66,12 @@ const VAULT = 'github.com/hashicorp/vault';
 const CLOUDNATIVE_PG = 'github.com/cloudnative-pg/cloudnative-pg';
 const EXTERNAL_SNAPSHOTTER = 'github.com/kubernetes-csi/external-snapshotter/client/v8';
 const ARGO_CD = 'github.com/argoproj/argo-cd/v3';
-const KUSTOMIZE_CONTROLLER = 'github.com/fluxcd/kustomize-controller';
+const FLUX_CONTROLLERS = {
+  'kustomize-controller': { version: VERSIONS.kustomizeController, crd: 'kustomize.toolkit.fluxcd.io_kustomizations' },
+  'helm-controller': { version: VERSIONS.helmController, crd: 'helm.toolkit.fluxcd.io_helmreleases' },
+} as const;
+
+export type FluxController = keyof typeof FLUX_CONTROLLERS;
 
 /** Kubernetes 1.x releases its staging libraries as v0.x. */
 const STAGING = VERSIONS.kubernetes.replace(/^v1\./, 'v0.');
@@ -124,7 +131,7 @@ export type Program =
   | 'vault'
   | 'cloudnative-pg'
   | 'argocd'
-  | 'kustomize-controller';
+  | FluxController;
 
 const KUBERNETES_PACKAGES: Readonly<Record<string, readonly (typeof KUBERNETES_PROGRAMS)[number][]>> = {
   'kubernetes-server': ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'],
@@ -245,14 +252,8 @@ const RECIPES = {
     flags: QUICK_BUILD,
     module: argoCdModule,
   },
-  'kustomize-controller': {
-    directory: `kustomize-controller-${VERSIONS.kustomizeController}`,
-    duration: 'about 8 minutes',
-    package: KUSTOMIZE_CONTROLLER,
-    ldflags: '',
-    flags: QUICK_BUILD,
-    module: kustomizeControllerModule,
-  },
+  'kustomize-controller': flux('kustomize-controller'),
+  'helm-controller': flux('helm-controller'),
 } satisfies Record<Program, Recipe | PackageOnly>;
 
 export function programPath(program: Program): string {
@@ -433,10 +434,20 @@ async function argoCdModule(build: Build): Promise<void> {
   await build.go(['get', '.']);
 }
 
-async function kustomizeControllerModule(build: Build): Promise<void> {
-  const module = `${KUSTOMIZE_CONTROLLER}@${VERSIONS.kustomizeController}`;
-  await requireWithReplacements(build, module);
-  await toolModule(build, module);
+function flux(controller: FluxController): Recipe {
+  const { version } = FLUX_CONTROLLERS[controller];
+  const path = `github.com/fluxcd/${controller}`;
+  return {
+    directory: `${controller}-${version}`,
+    duration: 'about 8 minutes',
+    package: path,
+    ldflags: '',
+    flags: QUICK_BUILD,
+    async module(build) {
+      await requireWithReplacements(build, `${path}@${version}`);
+      await toolModule(build, `${path}@${version}`);
+    },
+  };
 }
 
 /** Requires a module and repeats its checksums and `replace` directives, which Go reads only from the main module. Replacements by folders are left out. */
@@ -478,10 +489,11 @@ export function argoCdManifest(): Promise<string> {
   );
 }
 
-export function kustomizationCrd(): Promise<string> {
-  const file = join('config', 'crd', 'bases', 'kustomize.toolkit.fluxcd.io_kustomizations.yaml');
-  const folder = dirname(programPath('kustomize-controller'));
-  return cacheModuleFile(folder, 'crd.yaml', `${KUSTOMIZE_CONTROLLER}@${VERSIONS.kustomizeController}`, file);
+export function fluxCrd(controller: FluxController): Promise<string> {
+  const { version, crd } = FLUX_CONTROLLERS[controller];
+  const file = join('config', 'crd', 'bases', `${crd}.yaml`);
+  const module = `${RECIPES[controller].package}@${version}`;
+  return cacheModuleFile(dirname(programPath(controller)), 'crd.yaml', module, file);
 }
 
 export async function snapshotCrds(): Promise<string[]> {

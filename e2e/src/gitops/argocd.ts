@@ -7,14 +7,22 @@ import { searchPath } from '@quorum-operator/common/test/programs/process.ts';
 import { ensureSystemPrograms } from '@quorum-operator/common/test/programs/system-programs.ts';
 import { argoCdManifest, ensurePrograms } from '@quorum-operator/common/test/programs/tools.ts';
 import { CHART } from '@quorum-operator/tools/chart/helm.ts';
+import { NETWORK_CHART } from '@quorum-operator/tools/chart/network.ts';
 import { getJson } from '@quorum-operator/tools/cluster/kubectl.ts';
 import { layout, NETWORK } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { readState } from '@quorum-operator/tools/cluster/local/state.ts';
-import { applyManifests, namespace, REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
-import { type Pipeline, type PipelineOptions, type Report, readManifests, uninstall } from './pipeline.ts';
+import { applyManifests, namespace } from '@quorum-operator/tools/demo/install.ts';
+import {
+  type ChartDelivery,
+  EXAMPLES,
+  type Pipeline,
+  type PipelineOptions,
+  type Report,
+  readManifests,
+  uninstall,
+} from './pipeline.ts';
 
 const NAMESPACE = 'argocd';
-const EXAMPLES = join(REPOSITORY, 'examples', 'gitops');
 const APPLICATIONS = 'applications.argoproj.io';
 /** Kinds in Argo CD's manifest that are only needed to run it as pods. */
 const POD_KINDS = ['Deployment', 'StatefulSet', 'Service', 'NetworkPolicy'];
@@ -57,11 +65,7 @@ export async function startArgoCd(options: PipelineOptions): Promise<Pipeline> {
       await cp(CHART, join(repository.directory, 'operator'), { recursive: true });
       await repository.write('operator/values-cluster.yaml', [values]);
     },
-    async connect() {
-      const applications = await readManifests(join(EXAMPLES, 'argocd.yaml'));
-      for (const { spec } of applications) spec.source.repoURL = pathToFileURL(repository.directory).href;
-      await applyManifests(cluster, applications);
-    },
+    connect: () => applyExample(options, 'argocd.yaml'),
     async notify() {
       await kubectl('annotate', APPLICATIONS, '--all', '--overwrite', 'argocd.argoproj.io/refresh=normal');
     },
@@ -69,6 +73,36 @@ export async function startArgoCd(options: PipelineOptions): Promise<Pipeline> {
     remove: async (unit) => void (await kubectl('delete', APPLICATIONS, unit)),
     uninstall: () => uninstall(cluster, APPLICATIONS, NAMESPACE, installed),
   };
+}
+
+/** Argo CD with the example Application for the network chart. */
+export async function deliverWithArgoCd(options: PipelineOptions): Promise<ChartDelivery> {
+  const { repository } = options;
+  const pipeline = await startArgoCd(options);
+  await cp(NETWORK_CHART, join(repository.directory, 'charts', 'quorum-network'), { recursive: true });
+  let revision: string;
+  return {
+    async apply(values) {
+      await cp(values, join(repository.directory, 'banks.yaml'));
+      revision = await repository.commit('Edit the network');
+      await applyExample(options, 'argocd-network-chart.yaml');
+      await pipeline.notify();
+    },
+    async problem() {
+      const report = await pipeline.report('banks');
+      // The Namespace of a removed organization is kept, and stays out of sync.
+      const isSynced = report.revision === revision && report.outOfSync.every((name) => name.startsWith('Namespace/'));
+      return isSynced && report.health === 'Healthy' ? undefined : JSON.stringify(report);
+    },
+    remove: () => pipeline.remove('banks'),
+    uninstall: pipeline.uninstall,
+  };
+}
+
+async function applyExample({ cluster, repository }: PipelineOptions, file: string): Promise<void> {
+  const applications = await readManifests(join(EXAMPLES, file));
+  for (const { spec } of applications) spec.source.repoURL = pathToFileURL(repository.directory).href;
+  await applyManifests(cluster, applications);
 }
 
 /** Runs in the cluster's network namespace, where default ports are free. The controller binds all interfaces. */

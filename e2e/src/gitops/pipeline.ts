@@ -1,12 +1,16 @@
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
+import { REPOSITORY } from '@quorum-operator/tools/demo/install.ts';
 import { parseAllDocuments } from 'yaml';
 import type { Processes } from './processes.ts';
 import type { Repository } from './repository.ts';
 
+export const EXAMPLES = join(REPOSITORY, 'examples', 'gitops');
+
 /** The name of an Application or Kustomization in examples/gitops. */
-export type Unit = 'quorum-operator' | 'quorum-networks';
+export type Unit = 'quorum-operator' | 'quorum-networks' | 'banks';
 
 export interface Report {
   readonly revision: string | undefined;
@@ -35,6 +39,18 @@ export interface Pipeline {
   notify(): Promise<void>;
   report(unit: Unit): Promise<Report>;
   remove(unit: Unit): Promise<void>;
+  /** Removes the tool from the cluster. Its processes must have stopped. */
+  uninstall(): Promise<void>;
+}
+
+/** A tool that installs the network chart as release `banks`. */
+export interface ChartDelivery {
+  /** Gives the tool a values file. The tool may apply it later. */
+  apply(values: string): Promise<void>;
+  /** The tool's reason why the latest values are not yet applied and healthy. */
+  problem(): Promise<string | undefined>;
+  /** Removes the release. */
+  remove(): Promise<void>;
   /** Removes the tool from the cluster. Its processes must have stopped. */
   uninstall(): Promise<void>;
 }

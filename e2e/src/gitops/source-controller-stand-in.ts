@@ -3,16 +3,16 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
-import type { PipelineOptions } from './pipeline.ts';
+import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 
 const GROUP = 'source.toolkit.fluxcd.io';
 
-/** The kinds that kustomize-controller watches, without schemas. */
+/** The kinds that Flux's controllers watch, without schemas. */
 export const SOURCE_CRDS: readonly object[] = Object.entries({
   GitRepository: 'gitrepositories',
   OCIRepository: 'ocirepositories',
   Bucket: 'buckets',
+  HelmChart: 'helmcharts',
 }).map(([kind, plural]) => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
@@ -34,37 +34,39 @@ export const SOURCE_CRDS: readonly object[] = Object.entries({
 }));
 
 export interface SourceControllerStandIn {
-  /** Serves the repository's head as the artifact of a GitRepository, whatever its `spec` says. */
-  publish(namespace: string, name: string): Promise<void>;
+  /**
+   * Serves an archive as the artifact of a source, whatever its `spec` says.
+   * @param source kubectl's arguments that name the source
+   * @param revision defaults to the archive's digest
+   */
+  publish(source: readonly string[], file: string, revision?: string): Promise<void>;
   close(): void;
 }
 
-/** A stand-in for Flux's source-controller: it serves commits as archives on loopback and writes `status.artifact`. */
-export async function startSourceControllerStandIn(options: PipelineOptions): Promise<SourceControllerStandIn> {
-  const { cluster, repository, processes } = options;
+/** A stand-in for Flux's source-controller: it serves archives on loopback and writes `status.artifact`. */
+export async function startSourceControllerStandIn(cluster: Cluster): Promise<SourceControllerStandIn> {
   const archives = new Map<string | undefined, Buffer>();
   const server = createServer(({ url }, response) => {
     response.writeHead(archives.has(url) ? 200 : 404).end(archives.get(url));
   });
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   return {
-    async publish(namespace, name) {
-      const commit = await repository.git('rev-parse', 'HEAD');
-      const path = `${commit}.tar.gz`;
-      const file = join(processes.directory, path);
-      // A tree, because the archive of a commit starts with a pax header, which Flux refuses.
-      await repository.git('archive', `--output=${file}`, `${commit}^{tree}`);
+    async publish(source, file, revision) {
       const archive = await readFile(file);
+      const hash = createHash('sha256').update(archive).digest('hex');
+      const path = `${hash}.tar.gz`;
       archives.set(`/${path}`, archive);
       const artifact = {
         path,
         url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/${path}`,
-        revision: `main@sha1:${commit}`,
-        digest: `sha256:${createHash('sha256').update(archive).digest('hex')}`,
+        revision: revision ?? `sha256:${hash}`,
+        digest: `sha256:${hash}`,
         lastUpdateTime: new Date().toISOString(),
       };
-      const patch = ['--subresource=status', '--type=merge', '-p', JSON.stringify({ status: { artifact } })];
-      await cluster.kubectl(['patch', `gitrepositories.${GROUP}`, name, '-n', namespace, ...patch]);
+      // No test edits a source's `spec`.
+      const status = { artifact, observedGeneration: 1 };
+      const patch = ['--subresource=status', '--type=merge', '-p', JSON.stringify({ status })];
+      await cluster.kubectl(['patch', ...source, ...patch]);
     },
     close: () => void server.close(),
   };
