@@ -28,21 +28,11 @@ function rule({ name, expr, for: duration, severity, summary, description }: Ale
   };
 }
 
-export function runbookPage({
-  name,
-  severity,
-  description,
-  diagnostics,
-  remediation,
-  expr,
-  for: duration,
-}: Alert): string {
+export function runbookPage({ name, severity, description, diagnostics, remediation }: Alert): string {
   return `# ${name}
 
 <!-- ${GENERATED} -->
-Severity: ${severity}
-
-## What it means
+Severity: ${severity}. Rule: [alerts.yaml](../../../charts/quorum-operator/files/alerts.yaml).
 
 ${description}
 
@@ -55,14 +45,6 @@ ${diagnostics.join('\n')}
 ## What to do
 
 ${remediation}
-
-## Rule
-
-${duration === '0s' ? 'Fires as soon as this expression matches' : `Fires after this expression has matched for ${duration}`}:
-
-\`\`\`promql
-${expr}
-\`\`\`
 `;
 }
 

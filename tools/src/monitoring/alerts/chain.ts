@@ -129,7 +129,7 @@ export const chainAlerts: readonly Alert[] = [
       'kubectl quorum query connections --since 1h …',
     ],
     remediation:
-      'Find the peer’s address in the `peer_connected` event, and identify the owner of its key. Do not restart nodes. The operator disconnects a peer when it leaves the member directory. For any other peer, call `admin_removePeer` and find out why it was admitted.',
+      'Find the peer’s address in the `peer_connected` event. The operator disconnects a peer when it leaves the member directory. For any other peer, follow [PeerUnknown](../PeerUnknown.md), and find out why it was admitted.',
   },
   {
     name: 'QuorumNodeBehind',
@@ -169,7 +169,7 @@ export const chainAlerts: readonly Alert[] = [
       'quorum_condition{reason=~"UngracefulStop|HeadLost|HeadDiffers"}',
     ],
     remediation:
-      'Check the exit code:\n\n- 137: the process was killed, usually for exceeding its memory limit. Increase `spec.resources`.\n- 112: Tessera was unreachable.\n- 2: the process panicked. Its log shows where.\n\nCompare the node’s head block with those of other nodes before you rely on its private state.',
+      'Follow [UngracefulStop](../UngracefulStop.md), which explains the exit codes.\n\nCompare the node’s head block with those of other nodes before you rely on its private state.',
   },
   {
     name: 'QuorumReorganization',

@@ -61,7 +61,7 @@ export const operatorAlerts: readonly Alert[] = [
     description:
       'An attestation expires in less than 30 days. It covers a control that the operator cannot check itself. The control fails when the attestation expires.',
     diagnostics: ['kubectl get consortium -o jsonpath="{.spec.attestations}"'],
-    remediation: 'Obtain a new attestation, and update `spec.attestations` in the Consortium.',
+    remediation: 'See [AttestationEnding](../AttestationEnding.md).',
   },
   {
     name: 'QuorumBackupTooOld',
@@ -78,7 +78,7 @@ export const operatorAlerts: readonly Alert[] = [
       'No backup has succeeded for more than 26 hours, and the last attempt failed or a backup is overdue. A scheduled backup also triggers the alert when its last success is more than eight days old. If restore tests are enabled, a backup counts only after it passes the test.',
     diagnostics: ['kubectl get quorumbackups -A', 'kubectl describe quorumbackup {{ name }} -n {{ namespace }}'],
     remediation:
-      'Read the status of the QuorumBackup, then follow the matching runbook:\n\n- [BackupFailed](../BackupFailed.md): the last attempt failed. The status names the Job that has the log.\n- [SnapshotNotReady](../SnapshotNotReady.md): a snapshot is not ready or has not been tested.\n- [BackupLost](../BackupLost.md): a backup is missing from its destination.',
+      'Follow the runbook of the QuorumBackup’s reason, such as [BackupFailed](../BackupFailed.md), [SnapshotNotReady](../SnapshotNotReady.md) or [BackupLost](../BackupLost.md).',
   },
   {
     name: 'QuorumLogExportTooOld',
@@ -104,7 +104,7 @@ export const operatorAlerts: readonly Alert[] = [
     description:
       'A security checklist control that was `Pass` or `Attested` within the last day is now violated. Controls that are unknown, or not required in Development, do not fire this alert.',
     diagnostics: ['kubectl quorum checklist', 'kubectl get checklistreport {{ consortium }} -o yaml'],
-    remediation: 'Read the evidence and the remedy in the checklist report. See [ControlFailed](../ControlFailed.md).',
+    remediation: 'See [ControlsFail](../ControlsFail.md).',
   },
   {
     name: 'QuorumControlsUnknown',

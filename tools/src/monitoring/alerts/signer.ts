@@ -27,7 +27,8 @@ export const signerAlerts: readonly Alert[] = [
     description:
       'Tessera is down. A geth that uses it exits with code 112 within seconds of the next block that contains a private transaction.',
     diagnostics: ['kubectl describe tesseranode {{ tessera }}', 'kubectl logs {{ tessera }}-0 -c tessera'],
-    remediation: 'Check Tessera’s database first ([DatabaseFailing](../DatabaseFailing.md)), then Tessera’s log.',
+    remediation:
+      'Check Tessera’s database first ([DatabaseUnreachable](../DatabaseUnreachable.md)), then Tessera’s log.',
   },
   {
     name: 'QuorumTesseraPeerDown',
@@ -86,8 +87,7 @@ export const signerAlerts: readonly Alert[] = [
       'quorum_signer_gaps_filled_total',
       'txpool_pending',
     ],
-    remediation:
-      'Follow [TransactionStuck](../TransactionStuck.md). It connects the node to a validator, or reprices the transaction with `kubectl quorum replace`.',
+    remediation: 'Follow [TransactionStuck](../TransactionStuck.md).',
   },
   {
     name: 'QuorumSignerRefusalsSurge',
