@@ -26,8 +26,9 @@ describe.each(runbooks.map((runbook) => [runbook.reason, runbook] as const))('%s
     expect(Object.keys(reasonsByKind).filter((kind) => seenOn.includes(kind))).toEqual(kinds);
   });
 
-  it('has the sections "What it means" and "What to do"', () => {
-    for (const heading of ['What it means', 'What to do']) expect(text).toContain(`## ${heading}`);
+  it('begins with a description, and has the section "What to do"', () => {
+    expect(text).toMatch(/^Seen on: .+\n\n[^#\n]/m);
+    expect(text).toContain('## What to do');
   });
 
   it('has no broken links', () => {
