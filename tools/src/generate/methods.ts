@@ -31,16 +31,15 @@ function answeredBy(method: string): string {
   return kind === 'local' ? 'signer' : 'node';
 }
 
-function methodRow(method: string): string[] {
-  const wildcard = `rpc://${method.split('_')[0]}_*`;
-  const granted = new Scopes([wildcard]).allows(method);
-  return [
-    code(method),
-    answeredBy(method),
-    code(scopeFor(method)),
-    granted ? code(wildcard) : 'none',
-    isReadOnly(method) ? 'yes' : 'no',
-  ];
+/** One row for the methods that differ only in their name. */
+function methodRows(): string[][] {
+  const cellsOf = (method: string): string[] => {
+    const wildcard = `rpc://${method.split('_')[0]}_*`;
+    const granted = new Scopes([wildcard]).allows(method);
+    return [answeredBy(method), granted ? code(wildcard) : 'none', isReadOnly(method) ? 'yes' : 'no'];
+  };
+  const groups = Map.groupBy(OFFERED_METHODS, (method) => cellsOf(method).join());
+  return [...groups.values()].map((methods) => [methods.map(code).join(', '), ...cellsOf(methods[0]!)]);
 }
 
 function differences(only: Difference['only']): string {
@@ -57,9 +56,10 @@ export function methodsPage(): string {
     '# JSON-RPC methods and scopes',
     `A gateway offers these methods at \`/\` and at \`${GETH_PATH}\`, and no others. See also the [JSON-RPC rules](../json-rpc-rules.md).`,
     '## Methods',
-    'A token needs the scope or the wildcard. `rpc://*_*` grants every method that has a wildcard. "Ticket" says whether a ' +
+    `A token needs the method's own scope, such as ${code(scopeFor('eth_call'))}, or its wildcard. ` +
+      '`rpc://*_*` grants every method that has a wildcard. "Ticket" says whether a ' +
       '[WebSocket ticket](../json-rpc.md#subscriptions) may call the method. A node answers -32601 to a method that its version lacks.',
-    table(['Method', 'Answered by', 'Scope', 'Wildcard', 'Ticket'], OFFERED_METHODS.map(methodRow)),
+    table(['Methods', 'Answered by', 'Wildcard', 'Ticket'], methodRows()),
     '## Differences from GoQuorum',
     'A [test](../verification.md#gateways-and-clients) finds exactly these differences from GoQuorum 24.4.1. In addition, the gateway [replaces no pending transaction](../json-rpc-rules.md#nonces), ' +
       'its filters [last longer](../json-rpc-rules.md#logs-and-filters), and gateways without Tessera [show private state](../private-state.md).',
