@@ -20,3 +20,15 @@ test.each(kindDefinitions)('the reference has every description and rule of $res
   expect(texts.length).toBeGreaterThan(50);
   expect(texts.filter((text) => !pages.includes(prose(text)))).toEqual([]);
 });
+
+test.each(kindDefinitions)("$resource.kind's own page names each top-level field in its section", (definition) => {
+  const [spec, status] = referencePage(definition).split(/^## Rules$[\s\S]*^## Status$/m);
+  for (const [part, section] of [
+    ['spec', spec],
+    ['status', status],
+  ] as const) {
+    const names = Object.keys(schemas(definition)[part].properties!);
+    expect(names).not.toEqual([]);
+    expect(names.filter((name) => !section!.includes(`\`${part}.${name}\``))).toEqual([]);
+  }
+});

@@ -1,4 +1,5 @@
-import { reportSchema, schemas } from '@quorum-operator/common/api/crd.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { kindDefinitions, reportSchema, schemas } from '@quorum-operator/common/api/crd.ts';
 import type { KindDefinition, ReportDefinition } from '@quorum-operator/common/api/definition.ts';
 import { referenceFile } from '@quorum-operator/common/api/kinds.ts';
 import type { StructuralSchema } from '@quorum-operator/common/api/structural.ts';
@@ -10,42 +11,82 @@ const REQUIRED =
   'Fields in **bold** are required if their parent is set. A number in parentheses is the maximum length.';
 const RULES = 'The API server rejects a manifest that violates a rule, and returns the message shown.';
 
+const COMMON_FIELDS = 'See [common fields](shared-types.md#common-fields).';
+/** Descriptions with fewer characters are repeated, because a reference to them would be almost as long. */
+const SHORT_TEXT = 80;
+
+export const code = (text: string) => `\`${text}\``;
+
+const CONTENTS = new Map(
+  kindDefinitions.map((definition) => {
+    const { spec, status } = schemas(definition);
+    const rows = [...rowsOf(spec, 'spec'), ...rowsOf(status, 'status')];
+    const rules = [...definition.rules.map(({ message }) => ({ path: '', message })), ...rulesOf(spec, 'spec')];
+    return [definition, { rows, rules }];
+  }),
+);
+
+const kindsWith = (item: Row | Rule): string[] =>
+  [...CONTENTS]
+    .filter(([, { rows, rules }]) =>
+      [...rows, ...rules].some((other) => other.path === item.path && isDeepStrictEqual(other, item)),
+    )
+    .map(([{ resource }]) => resource.kind);
+
 const page = (...blocks: string[]): string => `${[GENERATED, ...blocks].join('\n\n')}\n`;
 
 export function referencePage(definition: KindDefinition): string {
-  const { spec, status } = schemas(definition);
-  const messages = new Set(definition.rules.map(({ message }) => message));
   const shown = new Set<string>();
-  for (const { schema } of SHARED_TYPES) rulesOf(schema, '', shown);
+  sharedSections(shown);
+  const rules = CONTENTS.get(definition)!.rules.filter((rule) => kindsWith(rule).length === 1);
   return page(
     ...pageHead(definition, 'spec'),
     '## Spec',
     REQUIRED,
-    fieldTable(spec, 'spec'),
+    fieldTable(runsOf(definition, 'spec')),
     '## Rules',
-    `${RULES} [Shared types](shared-types.md) have further rules. Repeated advice is left out.`,
-    [...ruleList('', [...messages], shown), ...rulesOf(spec, 'spec', shown)].join('\n'),
+    `${RULES} The [common rules](shared-types.md#common-rules) and those of [shared types](shared-types.md) also apply. Repeated advice is left out.`,
+    ruleList(rules, shown),
     '## Status',
-    fieldTable(status, 'status'),
+    fieldTable(runsOf(definition, 'status')),
   );
 }
 
 /** A report kind has no spec. */
 export function reportPage(definition: ReportDefinition): string {
-  return page(...pageHead(definition, 'controls'), '## Content', fieldTable(reportSchema(definition), ''));
+  const rows = rowsOf(reportSchema(definition), '');
+  return page(...pageHead(definition, 'controls'), '## Content', fieldTable([{ rows }]));
 }
 
 export function sharedTypesPage(): string {
-  const shown = new Set<string>();
-  const sections = SHARED_TYPES.flatMap(({ name, schema }) => {
-    const rules = rulesOf(schema, '', shown);
-    return [`## ${name}`, fieldTable(schema, ''), ...(rules.length > 0 ? ['Rules:', rules.join('\n')] : [])];
-  });
   return page(
     '# Shared types',
-    `Several fields of the [custom resources](README.md) have these types. ${REQUIRED} ${RULES} Repeated advice is left out.`,
-    ...sections,
+    `Several [custom resources](README.md) have these types, fields and rules. ${REQUIRED} ${RULES} Repeated advice is left out.`,
+    ...sharedSections(new Set()),
   );
+}
+
+function sharedSections(shown: Set<string>): string[] {
+  const types = SHARED_TYPES.flatMap(({ name, schema }) => {
+    const rules = ruleList(rulesOf(schema, ''), shown);
+    return [`## ${name}`, fieldTable([{ rows: rowsOf(schema, '') }]), ...(rules === '' ? [] : ['Rules:', rules])];
+  });
+  const commonRows = kindDefinitions
+    .flatMap((each) => [...runsOf(each, 'spec'), ...runsOf(each, 'status')])
+    .flatMap(({ rows, see }) => (see === COMMON_FIELDS ? rows : []));
+  const commonRules = Map.groupBy(
+    [...CONTENTS.values()].flatMap(({ rules }) => rules).filter((rule) => kindsWith(rule).length > 1),
+    (rule) => kindsWith(rule).join(', '),
+  );
+  const byPath = new Map(commonRows.map((row) => [row.path, row]));
+  return [
+    ...types,
+    '## Common fields',
+    'The page of each kind lists which of these fields it has.',
+    fieldTable([{ rows: [...byPath.keys()].sort().map((path) => byPath.get(path)!) }]),
+    '## Common rules',
+    ...[...commonRules].flatMap(([kinds, rules]) => [`${kinds}:`, ruleList(rules, shown)]),
+  ];
 }
 
 type Described = Pick<KindDefinition, 'resource' | 'shortName' | 'description'>;
@@ -72,7 +113,7 @@ export function referenceIndex(definitions: readonly Described[]): string {
         `[${definition.resource.kind}](${fileName(definition)})`,
         code(definition.shortName),
         definition.resource.namespaced ? 'namespaced' : 'cluster',
-        definition.description,
+        definition.description.split(/(?<=\.) /)[0]!,
       ]),
     ),
     'A ChecklistReport has a verdict for each of the [security controls](controls.md).',
@@ -105,23 +146,76 @@ function fieldsOf(schema: StructuralSchema, path: string): Field[] {
   ]);
 }
 
-/** Few fields have a default, and a column for it would squeeze the descriptions. */
-function fieldTable(parent: StructuralSchema, parentPath: string): string {
-  const rows = fieldsOf(parent, parentPath)
-    .filter(({ required }) => required !== undefined)
-    .map(({ path, schema, required }) => [
-      required ? `**${code(path)}**` : code(path),
-      typeOf(schema) + (schema.default === undefined ? '' : `; default ${code(JSON.stringify(schema.default))}`),
-      prose(schema.description ?? ''),
-    ]);
-  return table(['Field', 'Type', 'Description'], rows);
+interface Row {
+  readonly path: string;
+  readonly required: boolean;
+  readonly type: string;
+  readonly description: string;
 }
 
-function ruleList(path: string, messages: readonly string[], shown: Set<string>): string[] {
-  const items = messages.map((message) => prose(withNewAdvice(message, shown)));
-  if (path === '') return items.map((item) => `- ${item}`);
-  if (items.length < 2) return items.map((item) => `- ${code(path)}: ${item}`);
-  return [`- ${code(path)}:`, ...items.map((item) => `  - ${item}`)];
+/** Consecutive rows. With `see`, they are described in that place, and share one row here. */
+interface Run {
+  readonly rows: readonly Row[];
+  readonly see?: string | undefined;
+}
+
+/** Few fields have a default, and a column for it would squeeze the descriptions. */
+function rowsOf(parent: StructuralSchema, parentPath: string): Row[] {
+  return fieldsOf(parent, parentPath)
+    .filter(({ required }) => required !== undefined)
+    .map(({ path, schema, required }) => ({
+      path,
+      required: required!,
+      type: typeOf(schema) + (schema.default === undefined ? '' : `; default ${code(JSON.stringify(schema.default))}`),
+      description: prose(schema.description ?? ''),
+    }));
+}
+
+/** Finds the rows that another kind, or an earlier field of the same name, also has. */
+function runsOf(definition: KindDefinition, part: 'spec' | 'status'): Run[] {
+  const { rows } = CONTENTS.get(definition)!;
+  const runs: { rows: Row[]; see: string | undefined }[] = [];
+  const withoutParent = (row: Row) => ({ ...row, path: row.path.split('.').at(-1) });
+  for (const row of rows.filter(({ path }) => path.startsWith(part))) {
+    const first = rows.find((other) => isDeepStrictEqual(withoutParent(other), withoutParent(row)))!;
+    const earlier = first === row ? undefined : `As in ${code(first.path.replace(/\.\w+$/, ''))}.`;
+    const see = kindsWith(row).length > 1 ? COMMON_FIELDS : earlier;
+    if (see !== undefined && runs.at(-1)?.see === see) runs.at(-1)!.rows.push(row);
+    else runs.push({ rows: [row], see });
+  }
+  return runs.map((run) =>
+    run.rows.map(({ description }) => description).join('').length < SHORT_TEXT ? { rows: run.rows } : run,
+  );
+}
+
+function fieldTable(runs: readonly Run[]): string {
+  const name = ({ path, required }: Row) => (required ? `**${code(path)}**` : code(path));
+  return table(
+    ['Field', 'Type', 'Description'],
+    runs.flatMap(({ rows, see }) =>
+      see ? [[rows.map(name).join(', '), '', see]] : rows.map((row) => [name(row), row.type, row.description]),
+    ),
+  );
+}
+
+interface Rule {
+  /** Empty for a rule of the whole resource or type. */
+  readonly path: string;
+  readonly message: string;
+}
+
+/** Lists each message once, under all the fields that have it. */
+function ruleList(rules: readonly Rule[], shown: Set<string>): string {
+  const fieldsWith = (message: string) =>
+    [...new Set(rules.filter((rule) => rule.message === message).map(({ path }) => path && code(path)))].join(', ');
+  return [...Map.groupBy(new Set(rules.map(({ message }) => message)), fieldsWith)]
+    .flatMap(([fields, messages]) => {
+      const items = messages.map((message) => prose(withNewAdvice(message, shown)));
+      if (fields === '') return items.map((item) => `- ${item}`);
+      if (items.length < 2) return items.map((item) => `- ${fields}: ${item}`);
+      return [`- ${fields}:`, ...items.map((item) => `  - ${item}`)];
+    })
+    .join('\n');
 }
 
 /** Leaves out the advice in a message, after a colon or a full stop, that is in `shown` already. Adds the rest to it. */
@@ -130,14 +224,10 @@ function withNewAdvice(message: string, shown: Set<string>): string {
   return [rule, ...advice.filter((part) => !shown.has(part) && shown.add(part))].join('');
 }
 
-function rulesOf(parent: StructuralSchema, parentPath: string, shown: Set<string>): string[] {
+function rulesOf(parent: StructuralSchema, parentPath: string): Rule[] {
   const own = fieldsOf(parent, parentPath).filter(({ schema }) => !sharedTypeOf(schema));
   return [{ path: parentPath, schema: parent }, ...own].flatMap(({ path, schema }) =>
-    ruleList(
-      path,
-      (schema['x-kubernetes-validations'] ?? []).map(({ message }) => message),
-      shown,
-    ),
+    (schema['x-kubernetes-validations'] ?? []).map(({ message }) => ({ path, message })),
   );
 }
 
@@ -159,8 +249,6 @@ export function prose(text: string): string {
     .map((part, index) => (index % 2 === 0 ? part.replaceAll('<', '&lt;') : part))
     .join('`');
 }
-
-export const code = (text: string) => `\`${text}\``;
 
 export function table(head: string[], rows: string[][]): string {
   const line = (cells: string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;

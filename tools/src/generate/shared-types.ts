@@ -20,6 +20,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   Quantities: 'QuorumNode.spec.resources.requests',
   RequestLimits: 'QuorumNode.spec.rpc.limits',
   Resources: 'QuorumNode.spec.resources',
+  UnknownCause: 'QuorumNode.status.checklist.causes',
 };
 
 function schemaAt(path: string): StructuralSchema {
