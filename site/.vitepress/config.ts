@@ -36,7 +36,7 @@ export default defineConfig({
     attrs: { disable: true },
     linkify: false,
     // The highlighter has no grammar for these.
-    languages: ['promql', 'logql'].map((name) => ({ name, scopeName: `source.${name}`, patterns: [], repository: {} })),
+    languages: [{ name: 'logql', scopeName: 'source.logql', patterns: [], repository: {} }],
     config: (markdown) => markdown.use(wrapLongCode).use(literalBraces).use(diagrams),
   },
   transformPageData({ relativePath, frontmatter }) {

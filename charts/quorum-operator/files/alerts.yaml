@@ -196,7 +196,7 @@ groups:
           severity: warning
         annotations:
           summary: Account {{ $labels.account }} of {{ $labels.organization }} is frozen
-          description: An administrator has frozen the account. It signs nothing for users until it is unfrozen.
+          description: An administrator or the signer has frozen the account. It signs nothing for users until it is unfrozen.
           runbook_url: docs/runbooks/alerts/QuorumAccountFrozen.md
       - alert: QuorumChangesPending
         expr: (max by (consortium, organization) (quorum_signer_changes_waiting) > 0) unless on (consortium) max_over_time(quorum_consortium_hibernated[5m])

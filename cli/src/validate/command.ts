@@ -17,12 +17,12 @@ Exits with 1 on an error, or if the input has none of the operator's resources.`
     'List what Production would refuse': '-f networks/demo --as-production',
   },
   options: {
-    '-f, --filename <PATH>': ['File, folder with its subfolders, or - for standard input. Can be repeated', []],
+    '-f, --filename <PATH>': ['File, folder with its subfolders, or - for standard input', []],
     '-n, --namespace <NS>': 'Namespace of the manifests that have none',
     '--partial': 'List a resource that the input names but lacks as not checked, instead of as an error',
     '--as-production': 'Check every resource as if its environment were Production',
     '--warn <REASON>': [
-      'Report a reason of the operator, such as PolicyBypassPossible, as a warning. Can be repeated',
+      'Report a reason of the operator, such as PolicyBypassPossible, as a warning',
       [],
     ],
     ...outputOption,

@@ -161,7 +161,7 @@ const listQuery = z.strictObject({
     .enum(['true', 'false'])
     .default('false')
     .meta({
-      description: `Return the transactions of all users. Needs the scope ${ADMIN_SCOPE}, or ${PAYMENTS_SCOPE}, which returns only payments. Without either, it is refused together with a filter other than state, and otherwise ignored.`,
+      description: `Return the transactions of all users. Needs the scope ${ADMIN_SCOPE}, or ${PAYMENTS_SCOPE}, which returns only payments. Without either, it is refused.`,
     }),
 });
 

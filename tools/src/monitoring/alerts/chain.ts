@@ -22,7 +22,7 @@ export const chainAlerts: readonly Alert[] = [
       'kubectl get quorumnodes -A -o wide',
     ],
     remediation:
-      'Restore the failed validators first. See [BlocksStale](../BlocksStale.md). Block production resumes within two round timeouts after the last one returns.\n\nDo not restart running validators. They would lose their consensus state.\n\nOn a [member of a network that others run](../../join-network.md), check the bridge nodes first.',
+      'Restore the failed validators first. See [BlocksStale](../BlocksStale.md). Block production resumes within two round timeouts after the last one returns.\n\nRestart a running validator only as [ChainHalted](../ChainHalted.md) describes.\n\nOn a [member of a network that others run](../../join-network.md), check the bridge nodes first.',
   },
   {
     name: 'QuorumRoundChangesRising',

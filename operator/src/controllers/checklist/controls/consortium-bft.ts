@@ -32,7 +32,7 @@ export const consortiumBft: Control = {
   id: 'consortium.bft',
   sentence: 'The network uses Byzantine fault tolerant consensus when participants do not trust each other.',
   enforcedBy:
-    'The schema requires QBFT or IBFT, and allows Raft only for a single organization in Development. In a Production network that was not imported, no organization may have more validators than the network tolerates losing.',
+    'The operator runs only QBFT and IBFT. In a Production network that was not imported, no organization may have more validators than the network tolerates losing.',
   notObserved:
     'Whether the organizations are independent, and whether zone labels are true. Where validators outside this cluster run. The spread of validators that the Consortium does not select. Administrators of this cluster, who control every validator in it.',
   maxAgeSeconds: MAX_AGE.observation,

@@ -127,7 +127,7 @@ export function verifyPeersAreMembers(
         .filter((id) => matches(id, permissioning?.approvedPeers))
         .map((id) => `peer ${id.slice(0, 16)} of ${node.name}`);
     });
-  const remedy = 'Identify the peer, remove it with admin_removePeer, and find out why it was admitted.';
+  const remedy = 'Identify the peer, restart the node to disconnect it, and find out why it was admitted.';
   const refused = peersWhere((id, approved) => banned.has(id) || approved?.includes(id) === false);
   if (refused.length > 0) {
     const refusedEvidence = [evidence, listed(refused)].filter(Boolean).join('; ');
