@@ -100,7 +100,10 @@ describe.skipIf(!process.env.GOQUORUM_BIN)('validators that a contract selects (
     const changedSince = async (past: number) =>
       proposersChanged(gateways, target, await readSeals(gateways, target), past);
     const needsBlocks = async () =>
-      restartNeedsBlocks(gateways, target, consortium, await network.blockNumber(network.nodes[0]!));
+      restartNeedsBlocks(gateways, target, consortium, {
+        head: await network.blockNumber(network.nodes[0]!),
+        halted: true,
+      });
     await chain.blocksPass(12);
     expect([await changedSince(8), await needsBlocks()]).toEqual([false, undefined]);
 

@@ -1,11 +1,13 @@
 import { ISTANBUL_MIX_HASH } from '@quorum-operator/common/ethereum/genesis.ts';
 import { CHAIN_ID } from '@quorum-operator/tools/goquorum/local-network.ts';
-import { AbiCoder, dataSlice, encodeRlp, toBeHex, Wallet, ZeroHash } from 'ethers';
+import { AbiCoder, dataSlice, encodeRlp, toBeHex, toQuantity, Wallet, ZeroHash } from 'ethers';
 
 export const VALIDATOR_CONTRACT = '0x0000000000000000000000000000000000008888';
 
 /** Room for an ABI-encoded list of eight addresses. */
 const WORDS = 10;
+/** Lets one transaction run for several seconds. */
+const GAS_LIMIT = 300_000_000;
 const FORKS = ['homestead', 'eip150', 'eip155', 'eip158', 'byzantium', 'constantinople', 'petersburg', 'istanbul'];
 
 const encoded = (validators: readonly string[]): string =>
@@ -51,7 +53,7 @@ export function contractGenesis({ selected, voted = [], transitions = [toContrac
       transitions,
     },
     extraData: encodeRlp([ZeroHash, [...voted], [], '0x', []]),
-    gasLimit: '0x3938700',
+    gasLimit: toQuantity(GAS_LIMIT),
     difficulty: '0x1',
     mixHash: ISTANBUL_MIX_HASH,
     alloc: { [VALIDATOR_CONTRACT]: { balance: '0', code: contractCode(), storage: Object.fromEntries(words) } },
@@ -62,4 +64,21 @@ export function contractGenesis({ selected, voted = [], transitions = [toContrac
 export function selectValidators(validators: readonly string[]): Promise<string> {
   const call = { to: VALIDATOR_CONTRACT, data: encoded(validators), gasLimit: 500_000, gasPrice: 0 };
   return Wallet.createRandom().signTransaction({ ...call, type: 0, chainId: CHAIN_ID, nonce: 0 });
+}
+
+/**
+ * Like `selectValidators`, but every node except `proposer` keeps the previous set in its consensus until it restarts.
+ *
+ * GoQuorum reads the contract only at the second request for a block's snapshot (consensus/istanbul/backend/engine.go).
+ * The miner usually asks first, but not while it is still building its own version of that block. This transaction
+ * keeps those miners busy: it loops until it runs out of gas, unless the block's coinbase is `proposer`.
+ */
+export function selectWhileMinersAreBusy(validators: readonly string[], proposer: string): Promise<string> {
+  const list = encoded(validators).slice(2);
+  const size = push(list.length / 2);
+  // The loop starts at byte 27, the call of the contract at byte 37, and the list at byte 82.
+  const loopUnlessProposer = `4173${proposer.slice(2)}14${push(37)}575b6000802050${push(27)}56`;
+  const call = `5b${size}${push(82)}60003960006000${size}6000600073${VALIDATOR_CONTRACT.slice(2)}5af100`;
+  const creation = { data: `0x${loopUnlessProposer}${call}${list}`, gasLimit: 0.9 * GAS_LIMIT, gasPrice: 0 };
+  return Wallet.createRandom().signTransaction({ ...creation, type: 0, chainId: CHAIN_ID, nonce: 0 });
 }

@@ -1,7 +1,7 @@
 import type { Consortium } from '@quorum-operator/common/api/consortium.ts';
 import { expect, it } from 'vitest';
 import { demoConsortium } from '../../../test/quorum-node/testing.ts';
-import { contractSelects } from './contract-changes.ts';
+import { contractSelects, restartNeedsBlocks } from './contract-changes.ts';
 import { turnSeconds } from './pace.ts';
 import { turnOf } from './stop-turns.ts';
 
@@ -48,4 +48,20 @@ it.each([
     now: new Date(headTime * 1000),
   });
   expect(turn?.kind).toBe(kind);
+});
+
+it.each([
+  ['allows a restart in a halt before the first block of an added validator', true, 0, false],
+  ['forbids a restart in a halt after the first block of an added validator', true, 1, true],
+  ['forbids a restart in a running chain before the first block of an added validator', false, 0, true],
+])('%s', async (_, halted, blocks, isForbidden) => {
+  const results: Record<string, unknown> = {
+    istanbul_getValidators: validators,
+    istanbul_status: { sealerActivity: { '0xa': HEAD - 1 - blocks, '0xe': blocks } },
+    eth_getBlockByNumber: { miner: '0xb' },
+  };
+  const gateways = { consensus: async (_: unknown, method: string) => results[method] };
+  const consortium = selecting({ block: 0, contract: '0x88' });
+  const why = await restartNeedsBlocks(gateways, {} as never, consortium, { head: HEAD, halted });
+  expect(why).toEqual(isForbidden ? expect.stringContaining('added 0xe') : undefined);
 });

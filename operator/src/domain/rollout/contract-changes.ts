@@ -41,14 +41,17 @@ export async function proposersChanged(
 /**
  * Explains why no validator may restart in a halted chain, or undefined if one may.
  *
- * From the block in which a contract adds a validator until the next checkpoint, geth starts consensus with an empty
- * validator set. The gateway repairs the snapshot, but consensus reads it only when the next block arrives.
+ * From the first block that a validator added by a contract proposes until the next checkpoint, geth starts consensus
+ * with an empty validator set. The gateway repairs the snapshot, but consensus reads it only when the next block arrives.
+ *
+ * Before that block, a restart is the only remedy for validators that kept the previous set at the change.
+ * @param halted if false, an added validator counts before its first block, which it may propose at any moment
  */
 export async function restartNeedsBlocks(
   gateways: Gateways,
   target: GatewayTarget,
   consortium: Pick<Consortium, 'status'>,
-  head: number,
+  { head, halted }: { readonly head: number; readonly halted: boolean },
 ): Promise<string | undefined> {
   const checkpoint = lastCheckpoint(head);
   if (head === checkpoint || !contractSelects(consortium, checkpoint, head)) return undefined;
@@ -59,7 +62,9 @@ export async function restartNeedsBlocks(
       proposalsIn(gateways, target, Math.max(1, checkpoint), head),
     ]);
     const known = new Set(stored.map((address) => address.toLowerCase()));
-    const added = Object.keys(proposals).find((address) => Number(address) !== 0 && !known.has(address));
+    // `istanbul_status` also lists the current validators that have proposed nothing.
+    const proposers = Object.keys(proposals).filter((address) => !halted || proposals[address]! > 0);
+    const added = proposers.find((address) => Number(address) !== 0 && !known.has(address));
     return added && `the validator contract added ${added}, and ${why}`;
   } catch {
     return `the validator contract may have added a validator, and ${why}`;

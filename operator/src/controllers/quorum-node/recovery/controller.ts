@@ -199,7 +199,8 @@ export class Recovery {
           sets.set(set.join(), { set, count: (sets.get(set.join())?.count ?? 0) + 1 });
         }
         const head = status?.isValidator ? status.blockNumber : undefined;
-        const needsBlocks = target && head ? await restartNeedsBlocks(gateways, target, consortium, head) : undefined;
+        const needsBlocks =
+          target && head ? await restartNeedsBlocks(gateways, target, consortium, { head, halted: true }) : undefined;
         return {
           name: keyString(keyOf(node)),
           address: (node.status?.address ?? '').toLowerCase(),

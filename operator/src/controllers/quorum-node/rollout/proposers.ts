@@ -46,7 +46,9 @@ export async function readProposers(
         (other) => restartsAsValidator(other) && other.startedAt && !ranForWholeWindow(seals, other.startedAt),
       )?.name,
       needsBlocks:
-        mayHalt && consortium ? await restartNeedsBlocks(gateways, target, consortium, seals.head) : undefined,
+        mayHalt && consortium
+          ? await restartNeedsBlocks(gateways, target, consortium, { head: seals.head, halted })
+          : undefined,
       turn: consortium && (await readTurn(deps, consortium, all, target, { own: address, seals, halted })),
     };
   }
