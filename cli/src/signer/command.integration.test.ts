@@ -149,6 +149,14 @@ describe('the user lifecycle', () => {
     expect((await as('admin', 'delete', 'admin', ...password('admin'))).stderr).toContain('last administrator');
   });
 
+  test('delete --force without a password removes nobody, and names init --force', async () => {
+    const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+    expect((await as('admin', 'delete', 'admin', '--force')).code).toBe(1);
+    expect(write.mock.calls.join()).toContain('signer init --force');
+    expect((await as('admin', 'users')).stdout).toContain('administrator  active  admin');
+  });
+
   test('refuses administration without the signer:admin scope, and names the scope', async () => {
     expect((await as('alice', 'users')).stderr).toContain('signer:admin');
   });

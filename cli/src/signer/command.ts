@@ -323,6 +323,11 @@ async function rename(run: Run): Promise<void> {
 async function changeUser(run: Run, action: 'disable' | 'enable' | 'delete'): Promise<void> {
   const { values, gateway, print } = run;
   const user = await namedUser(run, action);
+  const hasProof = values['password-file'] !== undefined || values['session-file'] !== undefined;
+  if (action === 'delete' && values.force && !hasProof)
+    process.stderr.write(
+      'If you are the last administrator and have lost your password, run kubectl quorum signer init --force instead.\n',
+    );
   const force = values.force ? '?force=true' : '';
   const call = (proof?: Record<string, string>): Promise<unknown> =>
     action === 'delete'
