@@ -31,7 +31,7 @@ export const wantsAll = ({ identity }: Caller, all: 'true' | 'false'): boolean =
 
 export function mayNotListAll(): RpcError {
   const error = notAdministrator();
-  error.data.action = `Use a token with the scope ${PAYMENTS_SCOPE}, or that of an enrolled administrator.`;
+  error.data.action = `Use a token with the scope ${PAYMENTS_SCOPE}, or that of an enrolled administrator. To list only your own, remove all=true (kubectl quorum: --all or --user).`;
   return error;
 }
 

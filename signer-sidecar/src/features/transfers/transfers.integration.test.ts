@@ -354,7 +354,10 @@ describe.skipIf(postgresBinaries() === undefined)('transfers', () => {
     await until(async () => (await get('/v1/transactions?state=mined', 'carol')).body.transactions.length === 3);
     expect((await get('/v1/transactions?state=failed', 'carol')).body.transactions).toEqual([]);
     expect((await get('/v1/transactions', 'dave')).body.transactions).toEqual([]);
-    expect((await get('/v1/transactions?all=true', 'dave')).body.reason).toBe('administrator_required');
+    expect((await get('/v1/transactions?all=true', 'dave')).body).toMatchObject({
+      reason: 'administrator_required',
+      action: expect.stringContaining('remove all=true'),
+    });
     const all = await get('/v1/transactions?all=true&limit=200', 'root', `${scopes} signer:admin`);
     expect(all.body.transactions.length).toBeGreaterThan(3);
     expect((await get('/v1/transactions?state=lost&limit=0', 'carol')).status).toBe(400);
