@@ -113,13 +113,20 @@ export class TokenLogin {
    * Logs in, or verifies that the current login used this PIN.
    * @param version credential version. If two PINs differ, the higher version wins.
    * @param archive SoftHSM only: the token archive for this PIN, or undefined for the mounted archive
+   * @returns SoftHSM only: the archive to store with a PIN that a user has supplied, unless the mounted one has that PIN
    * @throws CredentialError for a wrong PIN, HsmError if the token is unusable
    */
-  async login(credential: LoginCredential, version: number, hold: Hold, archive?: Buffer): Promise<void> {
-    await this.#exclusive(async () => {
+  login(credential: LoginCredential, version: number, hold: Hold, archive?: Buffer): Promise<Buffer | undefined> {
+    return this.#exclusive(async () => {
       await this.#login(credential, version, archive);
       this.#holds.set(hold.id, hold.until);
+      return credential.brought ? this.#packRotated() : undefined;
     });
+  }
+
+  async #packRotated(): Promise<Buffer | undefined> {
+    const { softhsm } = this.#options;
+    return softhsm && this.#unpacked ? packDirectory(join(softhsm.directory, 'tokens')) : undefined;
   }
 
   async #login(credential: LoginCredential, version: number, archive: Buffer | undefined): Promise<void> {
@@ -207,7 +214,9 @@ export class TokenLogin {
   async #tryPin({ pin, brought = false }: LoginCredential): Promise<Session> {
     const { label, serial } = this.token;
     const { slot } = this.#token;
-    const fingerprint = pinFingerprint(serial || `labelled ${label}`, pin);
+    // Each SoftHSM archive has its own PIN, so a refusal by one says nothing about another.
+    const archive = this.#unpacked ? ` archive ${this.#unpacked}` : '';
+    const fingerprint = pinFingerprint(`${serial || `labelled ${label}`}${archive}`, pin);
     const may = await this.#events.mayTry(fingerprint, brought);
     if (may === 'no' || may === 'unknown' || may === 'unanswered') throw notTried(may);
     // The PIN may have been changed on the token, and another gateway may have tried it. Not all tokens set these
@@ -310,11 +319,10 @@ export class TokenLogin {
       this.#mac = this.#macOf(newPin);
       this.#lastMac = this.#mac;
       this.#version = version;
-      const { softhsm } = this.#options;
-      if (softhsm === undefined) return undefined;
+      if (this.#options.softhsm === undefined) return undefined;
       this.#unpacked = version;
       this.#unstored = true;
-      return packDirectory(join(softhsm.directory, 'tokens'));
+      return this.#packRotated();
     });
   }
 

@@ -26,7 +26,7 @@ import type { LoginCredential } from './login-types.ts';
 
 export interface VaultToken {
   readonly token: { label: string; serial: string };
-  login(credential: LoginCredential, version: number, hold: Hold, archive?: Buffer): Promise<void>;
+  login(credential: LoginCredential, version: number, hold: Hold, archive?: Buffer): Promise<Buffer | undefined>;
   changePin(oldPin: Buffer, newPin: Buffer, version: number): Promise<Buffer | undefined>;
   pinLengths(): { min: number; max: number };
 }

@@ -109,11 +109,12 @@ export class Vault {
     const organizationKey = randomBytes(KEY_BYTES);
     try {
       // Verify the PIN before sealing it.
-      await this.#token.login({ ...credential, brought }, version, this.#workHold('bootstrap'));
+      const packed = await this.#token.login({ ...credential, brought }, version, this.#workHold('bootstrap'));
+      const archive = packed && seal(credential.archiveKey, context.archive(user.organization, version), packed);
       const bound = context.credential(user.organization, keyVersion, version);
       const sealed = sealCredential(organizationKey, bound, credential);
       const wrap = await this.#opener.wrap(user, organizationKey, password, keyVersion, 1);
-      return { credential: { version, keyVersion, sealed }, wrap };
+      return { credential: { version, keyVersion, sealed, archive }, wrap };
     } finally {
       wipe(organizationKey);
       wipeCredential(credential);
@@ -236,9 +237,10 @@ export class Vault {
       await this.#opener.login(opened, hold);
       return this.#token.changePin(opened.credentials[0]!.credential.pin, credential.pin, version);
     }
+    // The user may supply the current PIN, which only the stored SoftHSM archive accepts.
+    if (brought && opened.credentials[0]!.archive) await this.#opener.login(opened, hold).catch(() => undefined);
     try {
-      await this.#token.login({ ...credential, brought }, version, hold);
-      return undefined;
+      return await this.#token.login({ ...credential, brought }, version, hold);
     } catch (error) {
       // Log in again with the current PIN, so that other sessions continue.
       await this.#opener.login(opened, hold).catch(() => undefined);
