@@ -36,7 +36,7 @@ describe('a test call without a response', () => {
   const silent = (path: string, status: number) =>
     changed([path, JSON.stringify({ what: 'x', status, ...(path.endsWith('Origin') ? { origin: 'https://a' } : {}) })]);
 
-  it.each(calls.flatMap(([id, path]) => [-1, 0].map((status) => [id, path, status] as const)))(
+  it.each(calls.flatMap(([id, path]) => [-1, 0, 429, 503].map((status) => [id, path, status] as const)))(
     '%s: %s with status %i is pending, and fails when that persists',
     (id, path, status) => {
       const observations = silent(path, status);
@@ -44,7 +44,7 @@ describe('a test call without a response', () => {
         row.control.id === id && row.verdict.verdict === 'Fail' ? [row.verdict] : [],
       );
       expect(verdict).toMatchObject({ pending: true, reason: expect.stringMatching(/answer.*call/) });
-      expect(verdict!.evidence).toMatch(status === 0 ? /closed/ : /no answer/);
+      expect(verdict!.evidence).toMatch({ 0: 'closed', [-1]: 'no answer' }[status] ?? String(status));
       expect(events(observations)).toEqual([]);
       expect(events(observations, 61).map((event) => event.split(' ')[0])).toContain(id);
     },

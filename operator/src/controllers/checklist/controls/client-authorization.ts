@@ -90,14 +90,14 @@ function isLetThrough(call: CallEvidence, ...codes: readonly number[]): boolean 
   return hasResponse(call) && status !== 401 && status !== 403 && !(code !== undefined && codes.includes(code));
 }
 
-/** False if the connection was closed or timed out, which shows nothing about the gateway's decision. */
+/** False after a closed connection, a timeout or a request to retry, which show nothing about the gateway's decision. */
 export function hasResponse({ status }: CallEvidence): boolean {
-  return status > 0;
+  return status > 0 && status !== 429 && status !== 503;
 }
 
 /** Verdict for test calls without a response. The gateway is starting, stopping or busy, and the next round retries. */
 export function noResponse(evidence: string, at: Date): Verdict {
-  const remedy = 'Check the log of the gateway, and whether its container has enough CPU.';
+  const remedy = 'Check the log of the gateway, whether it reaches its database, and whether its container has enough CPU.';
   return pending('the gateway does not answer every test call', remedy, evidence, at);
 }
 
