@@ -48,6 +48,7 @@ const CLUSTER_NAME = QUORUM_E2E_CLUSTER ?? 'upgrade';
 const TITLE = `an upgrade from ${PREVIOUS_VERSION} under load (QUORUM_NIGHTLY=1, GOQUORUM_BIN, root on Linux)`;
 
 const MEMBER = 'alpha-member';
+const ROLLED_BACK = 'alpha-validator';
 /** The organizations that have requests waiting for approval. */
 const WAITING = ['alpha', TENANT];
 const PAUSE_LIMIT_SECONDS = 15;
@@ -247,13 +248,14 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
   describe(`after a rollback to the sidecar image of ${PREVIOUS_VERSION}`, () => {
     let direct: PaymentLoad;
 
-    // Pausing the other nodes saves ten restarts. A signer's own pods and Tessera cannot be paused.
+    // Pausing the other nodes saves ten restarts, and holds back the member's Tessera, which the old image cannot start.
+    // A signer's own pods cannot be paused.
     beforeAll(async () => {
-      direct = await startPaymentLoad(cluster, images, signers.alpha!, MEMBER);
+      direct = await startPaymentLoad(cluster, images, signers.alpha!, ROLLED_BACK);
       await direct.untilFive('signed');
-      await pauseOtherNodes(cluster, MEMBER, true);
+      await pauseOtherNodes(cluster, ROLLED_BACK, true);
       await setSidecarImage(cluster, release.sidecar.image);
-      await vi.waitFor(async () => expect(await oldPods()).toContain(`${MEMBER}-0`), ROLLOUT);
+      await vi.waitFor(async () => expect(await oldPods()).toContain(`${ROLLED_BACK}-0`), ROLLOUT);
     }, 1_200_000);
 
     test.each(PLACEMENTS)(
@@ -285,7 +287,7 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
       await expect.poll(oldPods, ROLLOUT).toEqual([]);
       for (const { organization } of PLACEMENTS)
         await expect.poll(() => outdatedReport(cluster, organization), SOON).toBe('');
-      await pauseOtherNodes(cluster, MEMBER, false);
+      await pauseOtherNodes(cluster, ROLLED_BACK, false);
       await waitReady(cluster, output, 240);
       await Promise.all([direct, ...Object.values(loads)].map(expectPaidOnce));
     });
