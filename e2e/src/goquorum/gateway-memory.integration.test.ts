@@ -12,6 +12,7 @@ import { EmbeddedStore } from '@quorum-operator/signer-sidecar/adapters/store/em
 import { nodeUri, post, type Reply, rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { TestBed } from '@quorum-operator/tools/bench/gateway/test-bed.ts';
 import { type Gateway, startGateway } from '@quorum-operator/tools/bench/gateway-process.ts';
+import { LiveHeap } from '@quorum-operator/tools/bench/live-heap.ts';
 import { canLimitMemory, MemoryCgroup } from '@quorum-operator/tools/bench/memory-cgroup.ts';
 import { CHAIN_ID, LocalNetwork } from '@quorum-operator/tools/goquorum/local-network.ts';
 import { getCreateAddress, toBeHex, Wallet } from 'ethers';
@@ -29,6 +30,8 @@ const GATEWAYS = [
   { kind: 'postgres', limitMib: 384 },
   { kind: 'embedded', limitMib: 1024 },
 ] as const;
+/** The heap limit at both of these limits, which is that of the image. */
+const HEAP_MIB = 192;
 /** GoQuorum's limit in Production. It also keeps a regression from exhausting the test host's memory. */
 const NODE_MIB = 4096;
 const RECEIVER = `0x${'44'.repeat(20)}`;
@@ -91,6 +94,7 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
     let cgroup: MemoryCgroup;
     let nodeCgroup: MemoryCgroup;
     let gateway: Gateway;
+    let liveHeap: LiveHeap;
     let tokens: string[];
     /** Blocks with almost 32 MiB of small logs, with 28 MiB in four logs, and with 8 MiB. */
     let [many, huge, quarter]: Emitted[] = [];
@@ -120,6 +124,7 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
 
     beforeAll(async () => {
       const token = await stage.token();
+      liveHeap = new LiveHeap(join(token.directory, 'live-heap'));
       const database =
         kind === 'embedded' ? await filledDatabase(join(token.directory, 'database')) : (await stage.postgres()).config;
       nodeCgroup = stage.adopt(new MemoryCgroup(NODE_MIB), () => nodeCgroup.remove());
@@ -145,6 +150,7 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
         logLevel: 'info',
         tracing: { timeoutSeconds: 20, concurrency: 4 },
         launcher: cgroup.launcher,
+        nodeFlags: kind === 'embedded' ? liveHeap.nodeFlags : [],
       });
       stage.defer(() => gateway.stop());
       const [scope, exp] = ['rpc://*_* rpc://debug_traceTransaction', Math.floor(Date.now() / 1000) + 3_600];
@@ -285,12 +291,18 @@ describe.skipIf(!isPossible).each(GATEWAYS)(
     test.each(Object.entries(loads))('payments continue while 50 users request %s', endure);
 
     if (kind === 'embedded') {
-      test('a fifth of the limit stays free while a backup is taken under load', async () => {
+      test('a fifth of the limit and a third of the heap stay free while a backup is taken under load', async () => {
         const started = performance.now();
-        expect(await backUp(gateway)).toBeGreaterThan(380);
-        console.log(`a backup alone: ${Math.round(performance.now() - started)} ms`);
-        await Promise.all([backUp(gateway), endure('with a backup', loads['all of these at once']!)]);
+        const alone = await liveHeap.peakMib(async () => expect(await backUp(gateway)).toBeGreaterThan(380));
+        console.log(`a backup alone: ${Math.round(performance.now() - started)} ms, live heap ${alone} MiB`);
+        const loaded = await liveHeap.peakMib(() =>
+          Promise.all([backUp(gateway), endure('with a backup', loads['all of these at once']!)]),
+        );
+        console.log(`a backup under load: live heap ${loaded} MiB`);
         expect(peakMib()).toBeLessThan(0.8 * limitMib);
+        expect(alone).toBeLessThan(0.4 * HEAP_MIB);
+        expect(loaded).toBeGreaterThan(0);
+        expect(loaded).toBeLessThan((2 / 3) * HEAP_MIB);
       });
     }
 

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import pg from 'pg';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -21,6 +22,7 @@ const FOREIGN = `
   CREATE TABLE child (id uuid PRIMARY KEY, parent_id bigint NOT NULL REFERENCES parent (id), n numeric(40,2));
   CREATE INDEX child_n ON child (n);
   INSERT INTO parent (payload, at) SELECT decode(md5(i::text), 'hex'), '2026-01-01T00:00:00.123456Z' FROM generate_series(1, 1234) i;
+  UPDATE parent SET payload = decode(repeat(md5(id::text), 3000), 'hex') WHERE id % 100 = 7;
   INSERT INTO child VALUES ('00000000-0000-0000-0000-000000000001', 7, 12345678901234567890.12);`;
 
 async function text(queries: Queries, kind: 'signer' | 'tables'): Promise<string[]> {
@@ -159,8 +161,16 @@ describe.skipIf(postgresBinaries() === undefined)('a dump of an arbitrary Postgr
     await client.query(FOREIGN);
     await client.query('BEGIN');
     await client.query(BEGIN_DUMP);
-    const lines = await text({ query: async (sql, values = []) => (await client.query(sql, values)).rows }, 'tables');
+    const query: Queries['query'] = async (sql, values = []) => {
+      // Large rows are read after their batch, and must come from the same snapshot.
+      if (sql.includes('ctid = ')) await postgres.sql("UPDATE parent SET payload = '' WHERE id = 7");
+      return (await client.query(sql, values)).rows;
+    };
+    const lines = await text({ query }, 'tables');
     await client.query('COMMIT');
+    const { r: large } = JSON.parse(lines.find((line) => line.includes('"r":{"id":7,'))!);
+    expect(large.payload).toBe(`\\x${hash('md5', '7').repeat(3000)}`);
+    expect(await postgres.sql('SELECT length(payload) FROM parent WHERE id = 7')).toEqual([{ length: 0 }]);
     const { rows, again } = await load(lines);
     expect(rows).toEqual({ parent: 1234, child: 1 });
     expect(again).toEqual(lines);

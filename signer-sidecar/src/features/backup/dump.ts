@@ -19,8 +19,16 @@ export interface DumpHeader {
   readonly version?: number;
 }
 
-/** A row with a signed transaction has up to 256 KiB, and the heap holds a batch twice. */
 const ROWS_AT_ONCE = 100;
+
+/**
+ * A larger row is read alone. A signed transaction has up to 256 KiB, and a document more, so a batch of such rows and
+ * its copies would fill half of the gateway's heap.
+ */
+const BATCHED_ROW_BYTES = 64 * 1024;
+
+/** Lines are written once they have this many characters, and at the end of a batch. */
+const WRITE_CHARACTERS = 1024 * 1024;
 
 /** Left out of the dump. The ledger is the largest part and can be rebuilt from the chain. Gateways register again, `stops` serves only a failover, and triggers add up the totals. */
 const REBUILT = /^ledger_|^(gateways|stops|amount_totals)$/;
@@ -44,20 +52,45 @@ export async function dumpDatabase(queries: Queries, kind: DumpKind, write: (lin
 /** The first statement of a dump's transaction, which makes it a consistent snapshot. */
 export const BEGIN_DUMP = 'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY';
 
+/** A row's JSON, or null for a large row, and the row's place in the snapshot. `tableoid` tells partitions apart. */
+interface CursorRow {
+  readonly r: string | null;
+  readonly tableoid: number;
+  readonly ctid: string;
+}
+
 async function rows(queries: Queries, table: string, write: (lines: string) => unknown): Promise<number> {
   let count = 0;
+  // OFFSET 0 keeps the planner from converting each row twice.
   await queries.query(
-    `DECLARE quorum_dump NO SCROLL CURSOR FOR SELECT row_to_json(t)::text AS r FROM ${quoted(table)} t`,
+    `DECLARE quorum_dump NO SCROLL CURSOR FOR
+     SELECT CASE WHEN octet_length(r) <= ${BATCHED_ROW_BYTES} THEN r END AS r, tableoid, ctid
+     FROM (SELECT row_to_json(t)::text AS r, tableoid, ctid FROM ${quoted(table)} t OFFSET 0) converted`,
   );
   const prefix = rowPrefix(table);
   for (;;) {
-    const found = await queries.query<{ r: string }>(`FETCH ${ROWS_AT_ONCE} FROM quorum_dump`);
+    const found = await queries.query<CursorRow>(`FETCH ${ROWS_AT_ONCE} FROM quorum_dump`);
     if (found.length === 0) break;
     count += found.length;
-    await write(found.map(({ r }) => `${prefix}${r}}\n`).join(''));
+    let lines = '';
+    for (const row of found) {
+      lines += `${prefix}${row.r ?? (await largeRow(queries, table, row))}}\n`;
+      if (lines.length < WRITE_CHARACTERS && row !== found.at(-1)) continue;
+      await write(lines);
+      lines = '';
+    }
   }
   await queries.query('CLOSE quorum_dump');
   return count;
+}
+
+async function largeRow(queries: Queries, table: string, { tableoid, ctid }: CursorRow): Promise<string> {
+  const [row] = await queries.query<{ r: string }>(
+    `SELECT row_to_json(t)::text AS r FROM ${quoted(table)} t WHERE tableoid = $1 AND ctid = $2`,
+    [tableoid, ctid],
+  );
+  if (row === undefined) throw new Error(`a row of table ${table} changed during the dump, which needs one snapshot`);
+  return row.r;
 }
 
 /** The start of a row's line, followed by the row and a closing brace. */
