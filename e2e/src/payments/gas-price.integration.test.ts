@@ -1,5 +1,8 @@
+import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { moveStep } from '@quorum-operator/cli/test/payments/move-step.ts';
 import { quorum } from '@quorum-operator/cli/test/payments/treasury.ts';
+import { PAYEES_FILE } from '@quorum-operator/common/policies/document.ts';
 import { until } from '@quorum-operator/common/test/until.ts';
 import { referenceIn } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { SendWindows } from '@quorum-operator/signer-sidecar/features/transactions/send-window.ts';
@@ -7,6 +10,7 @@ import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { Transaction, toBeHex, toQuantity, Wallet } from 'ethers';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { Administrators } from './administrators.ts';
 import { GWEI, PricedChain } from './priced-chain.ts';
 import { erc20, ROTATION, Treasury, type User } from './treasury.ts';
 
@@ -89,6 +93,38 @@ describe.skipIf(!postgresBinaries() || !process.env.GOQUORUM_BIN)('gas with a pr
     const { hash } = await replace('alice', id, { gasPrice: String(2n * GWEI) });
     expect(await pay({ sendReference: true, wait: 60 })).toMatchObject({ id, hash, received: '25' });
     expect(referenceIn((await treasury.chain.getTransaction(hash))!.data)).toBe(payee);
+  });
+
+  test('pays a payee of spec.payees and a confirmed one by name, in a token and in the coin', async () => {
+    const [listed, confirmed] = [payee, toBeHex(0x4000, 20)];
+    const admins = new Administrators(treasury);
+    const policy = { name: 'payees', roles: ['payer'], tokens: [{ address: token, confirmedPayees: true }] };
+    const payees = [{ name: 'Acme GmbH', address: listed }];
+    await treasury.declare([policy], { payees, selfServicePayees: true });
+    // `declare` never removes this file.
+    onTestFinished(() => rmSync(treasury.pki.file(PAYEES_FILE)));
+    await treasury.declarePrice(2n * GWEI);
+    const propose = () =>
+      treasury.call('bob', '/v1/payee-proposals', { payees: [{ name: 'Bolt AG', address: confirmed }] });
+    const { id } = await until(async () => (await propose()).body.proposal);
+    const payName = (receiver: string, more: object = {}) => {
+      const reference = randomUUID();
+      return pay({ receiver, reference, wait: 60, ...more }, reference);
+    };
+    const before = await coin();
+    expect(await payName('Bolt AG')).toMatchObject({ reason: 'invalid_params' });
+    await admins.agree(id, ['adele']);
+
+    const paid = [await payName('Acme GmbH'), await payName('Bolt AG', { amount: '7' })];
+    await treasury.declare([{ name: 'coin', roles: ['payer'] }], { payees, selfServicePayees: true });
+    for (const name of ['Acme GmbH', 'Bolt AG']) paid.push(await payName(name, { token: undefined, amount: '1000' }));
+    expect(paid).toMatchObject(Array(4).fill({ state: 'mined' }));
+    expect([await received(listed), await received(confirmed)]).toEqual([25, 7]);
+    for (const address of [listed, confirmed]) expect(await treasury.chain.getBalance(address)).toBe(1_000n);
+    const receipts = await Promise.all(paid.map(({ hash }) => treasury.chain.getTransactionReceipt(hash)));
+    const fees = receipts.map((receipt) => receipt!.gasUsed * 2n * GWEI);
+    expect(paid.map(({ gasFee }) => BigInt(gasFee))).toEqual(fees);
+    expect(before - (await coin())).toBe(fees.reduce((sum, fee) => sum + fee, 2_000n));
   });
 
   describe('with an approval rule for the coin', () => {

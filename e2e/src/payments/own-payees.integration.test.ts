@@ -1,14 +1,16 @@
 /** An organization keeps its own payees, first without the quorum and then with it. The chain shows who was paid. */
 import { hash } from 'node:crypto';
 import type { Payee } from '@quorum-operator/common/api/payees.ts';
+import { until } from '@quorum-operator/common/test/until.ts';
 import { transferData } from '@quorum-operator/signer-sidecar/adapters/geth/erc20.ts';
 import { nodeUri, post, type Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import { getAddress } from 'ethers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Administrators } from './administrators.ts';
+import { Rewinds } from './rewinds.ts';
 import { ACME, OTHER, suppliers } from './steered-rules.ts';
-import { type CallOptions, CHAIN, Treasury, type User } from './treasury.ts';
+import { type CallOptions, CHAIN, erc20, Treasury, type User } from './treasury.ts';
 
 const PATH = '/v1/payee-proposals';
 const GIT: Payee = { name: 'Acme GmbH', address: ACME };
@@ -274,6 +276,7 @@ describe.skipIf(postgresBinaries() === undefined)(
       // Stands in for a point-in-time recovery, which keeps the database's identity.
       await store.query('UPDATE own_payees SET (version, document) = (SELECT version, document FROM kept_payees)');
       await store.query('UPDATE administrator_quorums SET record = (SELECT record FROM kept_quorum)');
+      await store.query('DROP TABLE kept_payees, kept_quorum');
       const { id } = await admins.waiting('database', at('b0'));
       expect(await reasonOf(pay('Bolt AG', 0))).toBe('database_not_accepted');
       expect(await reasonOf(propose({ remove: ['Bolt AG'] }))).toBe('database_not_accepted');
@@ -294,5 +297,39 @@ describe.skipIf(postgresBinaries() === undefined)(
       await pay('Cargo Ltd');
       expect(await lastPaid()).toBe(at('c1'));
     });
+
+    test.skipIf(process.env.QUORUM_NIGHTLY !== '1').each(['postgres', 'embedded'] as const)(
+      'payees of both kinds are paid by name after a backup is loaded into a new %s database (QUORUM_NIGHTLY=1)',
+      async (kind) => {
+        // Acme GmbH is in spec.payees. Whiskey has moved from f3 to f4, and Delta was removed.
+        const addresses = [ACME, at('c1'), at('f4'), at('f3'), at('d1')];
+        const balanceOf = async (owner: string) =>
+          Number(await treasury.chain.call({ to: token, data: erc20.encodeFunctionData('balanceOf', [owner]) }));
+        const [before, listed] = [await Promise.all(addresses.map(balanceOf)), await list(0)];
+        const rewinds = new Rewinds(treasury);
+        const dump = await rewinds.dump();
+        const { identity, quorum } = await treasury.status(0);
+        treasury.expectDatabase({ id: (identity as { id: string }).id, quorum: quorum!.record });
+
+        if (kind === 'postgres') await treasury.postgres.sql('CREATE DATABASE restored');
+        await treasury.switchDatabase(
+          kind === 'postgres'
+            ? { ...treasury.postgres.config, database: 'restored' }
+            : { kind, directory: 'memory://' },
+        );
+        await rewinds.load(dump);
+        await admins.agree((await admins.waiting('database', at('f4'))).id);
+        for (const gateway of treasury.gateways.keys()) await until(async () => (await treasury.status(gateway)).ready);
+
+        const gateway = treasury.gateways.length - 1;
+        expect(await list(gateway)).toEqual(listed);
+        for (const name of ['Acme GmbH', 'Cargo Ltd', 'Whiskey'])
+          expect((await pay(name, gateway)).body).toMatchObject({ state: 'mined' });
+        expect(await reasonOf(pay('Delta', gateway))).toBe('invalid_params');
+        expect(await reasonOf(pay(at('f3'), gateway))).toBe('policy_refused');
+        const after = await Promise.all(addresses.map(balanceOf));
+        expect(after.map((balance, index) => balance - before[index]!)).toEqual([1, 1, 1, 0, 0]);
+      },
+    );
   },
 );
