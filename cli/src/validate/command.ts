@@ -21,10 +21,7 @@ Exits with 1 on an error, or if the input has none of the operator's resources.`
     '-n, --namespace <NS>': 'Namespace of the manifests that have none',
     '--partial': 'List a resource that the input names but lacks as not checked, instead of as an error',
     '--as-production': 'Check every resource as if its environment were Production',
-    '--warn <REASON>': [
-      'Report a reason of the operator, such as PolicyBypassPossible, as a warning',
-      [],
-    ],
+    '--warn <REASON>': ['Report a reason of the operator, such as PolicyBypassPossible, as a warning', []],
     ...outputOption,
   },
   async run({ filename, namespace, partial, warn, output, 'as-production': asProduction }) {

@@ -13,7 +13,7 @@ afterAll(() => kdf.stop());
 class RecordingToken implements VaultToken {
   readonly token = { label: 'accounts', serial: '01' };
   readonly pins: string[] = [];
-  async login({ pin }: Parameters<VaultToken['login']>[0]): Promise<void> {
+  async login({ pin }: Parameters<VaultToken['login']>[0]): Promise<undefined> {
     this.pins.push(pin.toString());
   }
   async changePin(): Promise<undefined> {}

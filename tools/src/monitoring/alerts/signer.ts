@@ -142,7 +142,8 @@ export const signerAlerts: readonly Alert[] = [
     expr: 'max by (consortium, organization, account) (quorum_signer_account_frozen) == 1',
     for: '0s',
     summary: 'Account {{ $labels.account }} of {{ $labels.organization }} is frozen',
-    description: 'An administrator or the signer has frozen the account. It signs nothing for users until it is unfrozen.',
+    description:
+      'An administrator or the signer has frozen the account. It signs nothing for users until it is unfrozen.',
     diagnostics: ['kubectl describe hsmsigner -n {{ namespace }}'],
     remediation: 'See [AccountFrozen](../AccountFrozen.md).',
   },

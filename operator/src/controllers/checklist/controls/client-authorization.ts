@@ -97,7 +97,8 @@ export function hasResponse({ status }: CallEvidence): boolean {
 
 /** Verdict for test calls without a response. The gateway is starting, stopping or busy, and the next round retries. */
 export function noResponse(evidence: string, at: Date): Verdict {
-  const remedy = 'Check the log of the gateway, whether it reaches its database, and whether its container has enough CPU.';
+  const remedy =
+    'Check the log of the gateway, whether it reaches its database, and whether its container has enough CPU.';
   return pending('the gateway does not answer every test call', remedy, evidence, at);
 }
 
