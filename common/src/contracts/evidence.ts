@@ -154,6 +154,8 @@ const selfTestSchema = z.object({
   ok: z.boolean(),
   /** Human-readable description of the test and its result. Contains no secrets. */
   shown: z.string(),
+  /** The test could not run, because the gateway has no database. */
+  needsDatabase: z.boolean().optional(),
 });
 export type SelfTest = z.output<typeof selfTestSchema>;
 

@@ -66,6 +66,17 @@ describe('a test call without a response', () => {
   });
 });
 
+it.each([
+  ['user.passwords', 'passwords'],
+  ['hsm.funds', 'funds'],
+  ['hsm.low-s', 'lowS'],
+])('%s is pending while its self-test lacks the database, and fails when that persists', (id, test) => {
+  const result = JSON.stringify({ ok: false, shown: 'failed: down', needsDatabase: true });
+  const observations = changed([`signers.0.gateways.0.evidence.door.selfTests.${test}`, result]);
+  expect(events(observations)).toEqual([]);
+  expect(events(observations, 61).map((event) => event.split(' ')[0])).toEqual([id]);
+});
+
 describe('a node whose pod is replaced', () => {
   const ENDS: Change = ['nodes.0.pod.endsAt', time(30)];
   /** Observations of a geth that is stopping or has not started. */

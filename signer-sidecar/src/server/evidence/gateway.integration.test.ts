@@ -18,6 +18,7 @@ import {
   testConfig,
 } from '../../../test/gateway/gateway-fixture.ts';
 import { EmbeddedStore } from '../../adapters/store/embedded.ts';
+import { StoreUnavailableError } from '../../adapters/store/store.ts';
 import { probeAddresses } from '../../base/probe-addresses.ts';
 import { readTlsFiles } from '../../base/tls-files.ts';
 import { serviceCheckpointKey } from '../../features/audit/checkpoints.ts';
@@ -315,8 +316,8 @@ describe('failing self-tests', () => {
     expect([tests.passwords?.ok, tests.funds?.ok, tests.lowS?.ok]).toEqual([false, false, false]);
   });
 
-  it('self-tests report a failed password check when the database is down', async () => {
-    const broken = { query: () => Promise.reject(new Error('down')) } as never;
+  it('self-tests say which of them could not run while the database is down', async () => {
+    const broken = { query: () => Promise.reject(new StoreUnavailableError('down')) } as never;
     const tests = await runSelfTests({
       organization: 'alpha',
       queries: broken,
@@ -324,7 +325,7 @@ describe('failing self-tests', () => {
       key: undefined,
       audit,
     });
-    expect(tests.passwords).toMatchObject({ ok: false });
+    for (const test of [tests.passwords, tests.funds]) expect(test).toMatchObject({ ok: false, needsDatabase: true });
     expect(tests.userSecrets).toMatchObject({ ok: true });
   });
 });

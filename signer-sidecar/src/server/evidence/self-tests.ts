@@ -8,7 +8,7 @@ import type { ChainClient } from '../../adapters/geth/chain.ts';
 import { ITERATIONS, newSalt } from '../../adapters/sealing/kdf.ts';
 import { context, KEY_BYTES, openCredential, sealCredential, wipe } from '../../adapters/sealing/sealing.ts';
 import { CredentialError } from '../../adapters/sealing/types.ts';
-import type { Queries } from '../../adapters/store/store.ts';
+import { type Queries, StoreUnavailableError } from '../../adapters/store/store.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { CheckpointKey } from '../../features/audit/checkpoints.ts';
 import type { AuditLog } from '../../features/audit/log.ts';
@@ -90,7 +90,8 @@ async function runSelfTest(test: () => Promise<SelfTest>): Promise<SelfTest> {
   try {
     return await test();
   } catch (error) {
-    return { ok: false, shown: `failed: ${error instanceof Error ? error.message.slice(0, 200) : 'unknown'}` };
+    const shown = `failed: ${error instanceof Error ? error.message.slice(0, 200) : 'unknown'}`;
+    return { ok: false, shown, ...(error instanceof StoreUnavailableError && { needsDatabase: true }) };
   }
 }
 
@@ -188,6 +189,7 @@ async function testFundsCheck({ queries, chain }: SelfTestParts): Promise<SelfTe
     await new Funds(queries, address).check(chain, { native: 1n });
     return { ok: false, shown: `a transfer of 1 wei from the empty account ${address} passed the funds check` };
   } catch (error) {
+    if (error instanceof StoreUnavailableError) throw error;
     const isFundsError = error instanceof RpcError && /fund/i.test(error.message);
     return {
       ok: isFundsError,

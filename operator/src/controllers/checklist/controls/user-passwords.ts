@@ -47,6 +47,10 @@ function selfTestOf(observed: GatewayObservation, now: Date, name: TestName, pas
   }
   const test = selfTests[name];
   if (test === undefined) return fail('a gateway does not run this self-test', remedy, '', gateway.at);
+  if (test.needsDatabase) {
+    const reason = 'a gateway cannot run its self-test without the database';
+    return pending(reason, 'Check the conditions of the HsmSigner.', test.shown, gateway.at);
+  }
   if (!test.ok) return fail('the self-test of a gateway failed', remedy, test.shown, gateway.at);
   return pass(passReason, test.shown, gateway.at);
 }
