@@ -1,4 +1,7 @@
-/** The whole operator without admission policies, while one tenant's namespace is broken. Pods stay Pending. */
+/**
+ * Runs the whole operator without admission policies, and damages each object of one tenant while others join and
+ * leave, and CAs are rotated. Pods stay Pending.
+ */
 import { X509Certificate } from 'node:crypto';
 import type { Manifest } from '@quorum-operator/common/test/api-server/api-client.ts';
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';

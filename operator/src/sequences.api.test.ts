@@ -1,4 +1,17 @@
-/** Model-based test of the whole operator. docs/testing.md explains how to repeat a seed. */
+/**
+ * Runs the operator's process against an API server and kube-controller-manager, with its RBAC and admission policies.
+ * Each seed picks ten user actions. Even seeds act as a user whom admission exempts. These must hold afterwards, and
+ * again after the missing resources are reapplied:
+ *
+ * - No key or claim changed unless its deletion was asked for.
+ * - No foreign object changed.
+ * - No height fell, and no record vanished from a status.
+ * - The operator has stopped writing.
+ * - Each resource has all of its children, or names a true cause.
+ *
+ * Pods never start, so votes and rollouts are not covered. The token Job and the nodes' reports are stand-ins. The file
+ * runs 4 seeds when it is named, and 44 in the release tier.
+ */
 import { repository } from '@quorum-operator/common/test/programs/repository.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlane } from '../test/model/control-plane.ts';

@@ -1,4 +1,7 @@
-/** Compares plans with what the operator then does. docs/testing.md explains how to repeat a seed. */
+/**
+ * Plans each kind of edit in random order, applies it, and compares the restarts and their order, the validator set,
+ * the refusals and the stalls. The kubelet and the chain are stand-ins.
+ */
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CONSORTIUMS, HSMSIGNERS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';

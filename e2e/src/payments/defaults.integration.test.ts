@@ -1,4 +1,11 @@
-/** Whatever a payer leaves out or repeats, the chain shows what was meant, or nothing. QUORUM_SEEDS repeats a run. */
+/**
+ * On GoQuorum, a payer sends transfers, files and calls through REST and the plugin, in the coin, a public token and a
+ * private one. The seed leaves out fields and flags, and repeats requests as after a lost answer: at once, with a
+ * reference that a spreadsheet has altered, and after the payee's address has changed. The payer accepts no doubt.
+ *
+ * At the payer's node and the payee's, each payee must have the amount that was meant, or nothing. Every request that
+ * left out nothing required must be paid.
+ */
 import { until } from '@quorum-operator/common/test/until.ts';
 import { oddTokenCreation } from '@quorum-operator/signer-sidecar/test/erc20/odd-tokens.ts';
 import { rpc } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';

@@ -1,4 +1,8 @@
-/** Sends the largest requests to a gateway process with the heap of its image. Prints how long they block its event loop. */
+/**
+ * Sends the largest, deepest and most repetitive bodies of every REST route, and of JSON-RPC, to a gateway process with
+ * the heap of its image. Each must be answered or clearly refused. With `--silent=false`, the test prints the longest
+ * blocks of the event loop, in CPU time.
+ */
 import { randomInt } from 'node:crypto';
 import type { Reply } from '@quorum-operator/signer-sidecar/test/gateway/gateway-fixture.ts';
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';

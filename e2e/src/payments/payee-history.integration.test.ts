@@ -1,4 +1,8 @@
-/** A payee keeps its history. The chain shows who was paid. QUORUM_SEEDS repeats the seeded run. */
+/**
+ * The seed moves, renames and removes payees before, during and after a review, a request and its approval, at two
+ * gateways. The chain must show only what payers and approvers were shown, an unchanged request must be paid, and each
+ * name must find all payments of its payee.
+ */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';

@@ -1,4 +1,7 @@
-/** A host and two tenants pay files on GoQuorum while its pool fills and its nodes restart. QUORUM_SEEDS repeats a run. */
+/**
+ * A host and two tenants pay files on GoQuorum, with four validators and two members, while the pool fills and each
+ * node restarts. The chain must show every row once.
+ */
 import { postgresBinaries } from '@quorum-operator/signer-sidecar/test/store/postgres-fixture.ts';
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';

@@ -49,9 +49,9 @@ ${remediation}
 }
 
 export function alertsPage(): string {
-  const rows = alerts.map(
-    ({ name, severity, description }) =>
-      `| [${name}](runbooks/alerts/${name}.md) | ${severity} | ${description.split(/(?<=\.) /)[0]} |`,
+  const sections = [...Map.groupBy(alerts, ({ severity }) => severity)].map(
+    ([severity, same]) =>
+      `## Severity ${severity}\n\n${same.map(({ name }) => `- [${name}](runbooks/alerts/${name}.md)`).join('\n')}`,
   );
   return `<!-- ${GENERATED} -->
 # Alerts
@@ -62,8 +62,6 @@ The rules use the labels \`consortium\`, \`organization\` and \`node\`, which th
 
 No alert about a [hibernated](consensus-safety.md#hibernation) consortium fires, until five minutes after it is woken.
 
-| Alert | Severity | Meaning |
-|---|---|---|
-${rows.join('\n')}
+${sections.join('\n\n')}
 `;
 }
