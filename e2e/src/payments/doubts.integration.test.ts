@@ -18,7 +18,7 @@ describe.skipIf(!postgresBinaries())(`doubts on ${CHAIN} (Postgres)`, { timeout:
   let payee: string;
   beforeAll(async () => {
     await treasury.start();
-    tokens = await treasury.newTokens(14, 10n ** 12n);
+    tokens = await treasury.newTokens(15, 10n ** 12n);
   }, 240_000);
   afterAll(() => treasury.stop(), 60_000);
 
@@ -242,6 +242,21 @@ describe.skipIf(!postgresBinaries())(`doubts on ${CHAIN} (Postgres)`, { timeout:
       { state: 'paid' },
     ]);
     expect(await acceptedIn('transaction')).toEqual([[], accept, accept]);
+  });
+
+  test('stops a running file before a row whose doubt has appeared since the start', async () => {
+    const rows = Array.from({ length: 700 }, (_, at): [string, string, string] => [ACME, `${at + 1}`, `R${at + 1}`]);
+    const started = await file(rows, { wait: 0 });
+    expect((await pay({ amount: '700000000', reference: 'R0700' })).state).toBe('mined');
+    // The last row is not among the next rows of this request.
+    let last = await file(rows, { wait: 0, run: started.run });
+    expect([last.state, last.signed > started.signed]).toEqual(['paying', true]);
+    last = await file(rows, { run: last.run });
+
+    expect(last).toMatchObject({ state: 'incomplete', errors: [{ line: 700, reason: 'similar_reference' }] });
+    const amounts = (await paid()).map(([, amount]) => amount);
+    expect(new Set(amounts).size).toBe(last.signed + 1);
+    expect([amounts.length, amounts.filter((amount) => amount === 700)]).toEqual([last.signed + 1, [700]]);
   });
 
   test("repeats a call and a transfer whose payee has changed, and doubts the payee's new address", async () => {

@@ -27,6 +27,8 @@ import { fileView, progressView, type Run, unattendedView, wholeOf } from './vie
 
 /** The simulations of a dry run count for this many microseconds. */
 const SIMULATION_AGE = 10e6;
+/** The most rows that a request of a started run signs per second of its `wait`. */
+const ROWS_PER_SECOND = 500;
 
 export interface Options {
   readonly caller: Caller;
@@ -85,9 +87,12 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
   if (errors.length > 0) return finish(context, resumed, due, isOver, { errors });
 
   // 4. Examine the rows. The doubts of a stored request are for its approvers and its run.
-  const ofRows = followed ? [] : await context.payments.doubtsOf(checked.rows, caller.identity);
+  // A started run examines only its next rows, because each of its requests would otherwise examine all the rest.
+  const isContinued = isStarted && !dryRun && !request && rule === undefined;
+  const next = isContinued ? rows.slice(0, Math.max(1, options.wait) * ROWS_PER_SECOND) : checked.rows;
+  const ofRows = followed ? [] : await context.payments.doubtsOf(next, caller.identity);
   const run = { ...resumed, doubts: ofRows };
-  const doubts = request ? [] : withTextDoubts(context, file, rows, ofRows);
+  const doubts = request ? [] : withTextDoubts(context, file, next, ofRows);
   if (dryRun || !isStarted) refuseUnaccepted(doubts, caller.accept);
   const unsettled = doubtProblems(doubts, caller.accept);
   if (unsettled.length > 0) return finish(context, resumed, due, isOver, { errors: unsettled });
@@ -107,7 +112,7 @@ export async function payFile(context: FileContext, file: ParsedFile, options: O
 
   // 6. Sign until the request's time is up.
   if (rows.length === 0 || followed) return finish(context, run, due, isOver, verdict);
-  const { signed, failures } = await signRows(context, due, doubts, isOver);
+  const { signed, failures } = await signRows(context, isContinued ? { ...due, rows: next } : due, doubts, isOver);
   if (failures.size === 0 && signed > 0 && signed < rows.length)
     return progressView(context, run, { ...wholeOf(file), unpaid: totalsOf(rows.slice(signed)) });
 
