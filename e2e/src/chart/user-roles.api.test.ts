@@ -151,6 +151,7 @@ async function writeUserFiles(folder: string): Promise<void> {
 const RESTORE = 'restore first --from FOLDER/place --identity FOLDER/identity';
 
 const BOTH = [
+  ['plan -f FOLDER/network.json', /no changes?\b|to create/i],
   ['status -n demo-alpha', /member/],
   ['doctor -n demo-alpha', /admission +Unknown +You lack permission/],
   ['checklist demo', /host\./],
@@ -205,6 +206,7 @@ describe.skipIf(!canRun)('the roles for people, with helm (QUORUM_NIGHTLY=1)', (
     await createOrganization();
     await server.install();
     await writeUserFiles(server.folder);
+    writeFileSync(join(server.folder, 'network.json'), JSON.stringify(testConsortium('demo')));
     const manual = readFileSync(join(repository, 'docs/security-model.md'), 'utf8');
     for (const [, command] of manual.matchAll(/^kubectl (create .* --group=alpha-.*)$/gm))
       await server.kubectl(command!.replaceAll(/--group=alpha-(\w+)s/g, '--serviceaccount=default:$1'));
@@ -230,8 +232,8 @@ describe.skipIf(!canRun)('the roles for people, with helm (QUORUM_NIGHTLY=1)', (
   test('covers every command that uses a cluster', () => {
     const listed = [...BOTH, ...EDITOR_ONLY].map(([command]) => command.split(' ')[0]);
     const [testedBelow, offline] = [
-      ['support-bundle', 'proxy'],
-      ['relay', 'import', 'completion'],
+      ['support-bundle', 'proxy', 'tenants'],
+      ['relay', 'import', 'completion', 'validate'],
     ];
     expect(new Set([...listed, ...testedBelow, ...offline])).toEqual(new Set(commands.map(({ name }) => name)));
   });
@@ -241,6 +243,10 @@ describe.skipIf(!canRun)('the roles for people, with helm (QUORUM_NIGHTLY=1)', (
       expect(output).toMatch(expected);
       expect(output).not.toMatch(DENIED);
     }
+  });
+
+  test.each(ROLES)('the %s of one organization cannot list tenants, which needs all namespaces', async (role) => {
+    expect(await plugin(role, 'tenants')).toMatch(/create clusterrole .* --verb=list/);
   });
 
   test.each(ROLES)("the %s's support bundle omits nothing of the organization", async (role) => {
