@@ -320,10 +320,12 @@ export async function withdrawApprovalsOf(
   by: AuditActor,
   reason: string,
 ): Promise<void> {
+  // OFFSET 0 keeps the planner from also reading the whole index of open requests.
   const open = await queries.query<{ id: string }>(
-    `SELECT id FROM approval_requests WHERE closed IS NULL AND id = ANY (ARRAY(
+    `SELECT id FROM (SELECT id, closed FROM approval_requests WHERE id = ANY (ARRAY(
        SELECT approval_id FROM payments WHERE transaction_id = ANY ($1::uuid[])
-       UNION SELECT approval_id FROM approved_calls WHERE transaction_id = ANY ($1::uuid[])))`,
+       UNION SELECT approval_id FROM approved_calls WHERE transaction_id = ANY ($1::uuid[]))) OFFSET 0) AS a
+     WHERE closed IS NULL`,
     [transactionIds],
   );
   for (const { id } of open) await closeApproval(queries, id, 'withdrawn', by, reason);

@@ -35,6 +35,7 @@ import type { Pass } from '../repair/context.ts';
 import { failedBelow, markFollowed, minedBeyond } from '../repair/rows.ts';
 import { UsedNonces } from '../repair/used-nonces.ts';
 import { rowAtNonce, rowById, uncomparedBetween } from '../replacements/rows.ts';
+import { vacuum } from '../statements/run.ts';
 import { identicalTransactions } from '../transactions/identical-rows.ts';
 import { uncheckedAmong, uncheckedPrivate } from '../transactions/private-outcome-rows.ts';
 import { endTransaction, markMined, openTransactions } from '../transactions/rows.ts';
@@ -248,10 +249,12 @@ describe('Postgres', () => {
   });
 
   test('no read costs more than twice as much after ten times the history', async () => {
-    await store.query('ANALYZE');
+    // Each signed request leaves a dead index entry. Autovacuum removes them, at a time that the test cannot choose.
+    const maintain = () => server.sql('VACUUM approval_requests').then(() => store.query('ANALYZE'));
+    await maintain();
     const usual = await costs(store);
     await storeHistory(store, USUAL, 10 * USUAL);
-    await store.query('ANALYZE');
+    await maintain();
     const large = await costs(store);
     expect(grown(usual, large)).toEqual([]);
   }, 400_000);
@@ -294,9 +297,10 @@ describe('Postgres', () => {
 
   test('a page of sent transactions does not examine the unsent ones that are newer', async () => {
     const unsent = 2_000;
+    // Shorter rows would fill the gaps that autovacuum has found, each in another block.
     await store.query(
       `INSERT INTO transactions (id, address, nonce, status, purpose, request_hash, raw, hash, issuer, subject, node, created_at)
-       SELECT gen_random_uuid(), $1, $2::int + n, 'signed', 'request', '', repeat('0', 400), '', '', '', '', now() + n * interval '1 ms'
+       SELECT gen_random_uuid(), $1, $2::int + n, 'signed', 'request', '', repeat('0', 700), '', '', '', '', now() + n * interval '1 ms'
        FROM generate_series(1, $3::int) AS n`,
       [address, TOP_NONCE, unsent],
     );
@@ -313,8 +317,11 @@ test('no read of the embedded database costs more than twice as much after ten t
   onTestFinished(() => store.close().finally(() => vi.useRealTimers()));
   await store.whenReady();
   await storeHistory(store, 0, USUAL);
+  await vacuum(store);
   const usual = await costs(store);
   await storeHistory(store, USUAL, 10 * USUAL);
+  // A gateway does so every minute.
+  await vacuum(store);
   expect(grown(usual, await costs(store))).toEqual([]);
 
   vi.advanceTimersToNextTimer();

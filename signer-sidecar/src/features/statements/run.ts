@@ -100,17 +100,17 @@ export function startStatements({ context, isLeader, ledgerBytes, registry }: St
     'deleting old events': () => pruneEvents(store, maxBytes),
     'deleting old daily totals': () => pruneSpending(store),
     'combining entries': () => combineOldPostings(store),
-    'vacuuming events': () => vacuum(store),
+    vacuuming: () => vacuum(store),
   });
   repeaters.push(exportHealth(context, maxBytes, registry));
   // A node that hangs must not delay the exit. An interrupted step stores nothing.
   return { stop: () => waitAtMost(Promise.all(repeaters.map((repeater) => repeater.stop())), 1_000) };
 }
 
-/** The embedded database has no autovacuum. */
-async function vacuum(store: Store): Promise<void> {
+/** Removes the dead rows that reads would pass over, because the embedded database has no autovacuum. */
+export async function vacuum(store: Store): Promise<void> {
   if (store.kind === 'embedded')
     await store.query(
-      'VACUUM event_outbox, event_checks, events, statement_scans, statement_entries, debit_authorizations',
+      'VACUUM event_outbox, event_checks, events, statement_scans, statement_entries, debit_authorizations, approval_requests',
     );
 }
