@@ -274,7 +274,8 @@ describe.skipIf(CHROMIUM === undefined)('lost responses on the page', () => {
     expect(await bank.rest('anna', '/v1/sessions')).toEqual({ sessions: [] });
   }
 
-  test('says what is true after the response to each write is lost', async () => {
+  // One story covers every write of the page. Beside other tests on a slow host, it takes over three minutes.
+  test('says what is true after the response to each write is lost', { timeout: 420_000 }, async () => {
     const adele = await visit('adele');
     await setUp(adele);
     await enrol('anna');

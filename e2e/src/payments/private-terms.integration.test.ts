@@ -330,7 +330,9 @@ describe(`private terms on ${binary ? 'GoQuorum' : 'the stand-in'}`, { timeout: 
     ];
 
     expect(places(/./)).toEqual(expect.arrayContaining(['audit', 'events', 'approval_calls', ...Object.keys(sent)]));
-    expect(lines.filter((line) => TERMS.test(line) && !configuration.test(line))).toEqual([]);
+    const leaks = lines.filter((line) => TERMS.test(line) && !configuration.test(line));
+    // The release tier's journal keeps only the message.
+    expect(leaks, leaks.join('\n')).toEqual([]);
     // The idempotency key of a file's row contains its reference.
     expect(places(PAID_REFERENCE).sort()).toEqual(['approval_rows', 'idempotency_keys', 'payments', 'transactions']);
   });

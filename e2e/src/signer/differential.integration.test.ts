@@ -121,7 +121,8 @@ describe.skipIf(!binary)('the gateway and GoQuorum (GOQUORUM_BIN)', { timeout: 6
       tessera: { name, url, tls },
       tracing: { timeoutSeconds: 60, concurrency: 2 },
       limits: { requestsPerSecond: 100_000, burst: 100_000 },
-      signer: testSigner({ ...hsm.account, address: getAddress(hsm.account.address) }),
+      // GoQuorum sends with the same key, which would otherwise freeze the account.
+      signer: testSigner({ ...hsm.account, address: getAddress(hsm.account.address), usedElsewhere: true }),
     });
     gateway = await startGateway(config, pino({ level: 'silent' }), { hsm, ledger: false });
     await until(async () => 'result' in (await http('/', rpc('eth_sign', [wallet.address, '0x00']))).body);
