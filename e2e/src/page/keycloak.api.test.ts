@@ -113,7 +113,7 @@ test.skipIf(!canRun)(
     expect(mistaken.stderr).toContain('signer delete paula');
     await redeem(first, mistaken);
     await first.sees(`your user ID, ${paula}`);
-    await administer('signer', 'delete', 'paula');
+    await administer('signer', 'delete', 'paula', '--password-file', pki.file('password'));
     await redeem(first, await invite(paula, '--name', 'Paula (Payables)'));
     await first.press('Pay');
     await first.submit({ Payee: ACME, Amount: '48250', Reference: 'acme/1' });
