@@ -27,6 +27,14 @@ const missing: JwksReading = { kind: 'missing', source: 'ConfigMap users-jwks, k
 const member = (spec: object) => quorumNode({ role: 'Member', ...spec });
 const knownNode = { ...quorumNode(), status: { address: identities.alpha.address } };
 const withoutToken = { ...hsmSigner(), status: {} };
+const withTokenProblem = (reason: string) => {
+  const signer = hsmSigner();
+  const conditions = [{ type: 'TokenPresent', status: 'False' as const, reason, message: '', lastTransitionTime: '' }];
+  return {
+    node: quorumNode({ signerRef: { name: 'pen' } }),
+    signer: { ...signer, status: { ...signer.status, conditions } },
+  };
+};
 
 type Case = [string, Partial<NodeObservation>, 'waiting' | 'stalled', string, string[]];
 
@@ -140,6 +148,8 @@ const cases: Case[] = [
     'SignerNotReady',
     ['HsmSigner pen'],
   ],
+  ['a signer that lost its token', withTokenProblem('KeyLost'), 'waiting', 'SignerNotReady', ['pen', 'KeyLost']],
+  ['a signer with a damaged token', withTokenProblem('TokenInvalid'), 'waiting', 'SignerNotReady', ['TokenInvalid']],
   [
     'a signer of another organization',
     { node: quorumNode({ signerRef: { name: 'pen' } }), signer: hsmSigner({ organization: 'bravo' }) },

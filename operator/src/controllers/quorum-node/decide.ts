@@ -4,10 +4,11 @@ import { labels } from '@quorum-operator/common/base/names.ts';
 import { isProvisional } from '../../domain/consensus/genesis-use.ts';
 import { allNodes } from '../../domain/directory/directory.ts';
 import { issuerFinding } from '../../domain/gateway/issuer-status.ts';
+import { reasons as signerReasons } from '../../domain/reasons/hsm-signer.ts';
 import { reasons } from '../../domain/reasons/quorum-node.ts';
 import { isSameTessera, tesseraOf } from '../../domain/tessera/node-link.ts';
 import { servesReads } from '../../domain/tessera/serves-reads.ts';
-import { isTrue } from '../../runtime/conditions.ts';
+import { getCondition, isTrue } from '../../runtime/conditions.ts';
 import { stalled, waiting } from '../../runtime/finding.ts';
 import { adoptedDataValid, genesisExists, genesisFinal, genesisRunnable } from './decide-genesis.ts';
 import { externalEndpoint } from './exposure.ts';
@@ -156,6 +157,15 @@ export const signerUsable: Policy = ({ node, consortium, signer, signerDatabaseN
       'template',
       reasons.SignerNotReady,
       `HsmSigner ${name} has no token with accounts yet. See its conditions.`,
+    );
+  }
+  // The status keeps the accounts of a lost token. A new pod could not use that token, so a running pod must stay.
+  const token = getCondition(signer.status.conditions, 'TokenPresent');
+  if (token?.reason === signerReasons.KeyLost || token?.reason === signerReasons.TokenInvalid) {
+    return waiting(
+      'template',
+      reasons.SignerNotReady,
+      `HsmSigner ${name} reports ${token.reason}. See its conditions.`,
     );
   }
   return undefined;
