@@ -76,7 +76,9 @@ describe.skipIf(binary === undefined)('transfers on a real GoQuorum (GOQUORUM_BI
 
   test('concurrent transfers spend the whole balance and never more', async () => {
     const token = await newToken(100n);
-    const replies = await Promise.all(Array.from({ length: 14 }, () => send({ amount: '10', token })));
+    const replies = await Promise.all(
+      Array.from({ length: 14 }, (_, at) => send({ amount: '10', token, reference: `invoice-${at}` })),
+    );
     expect(replies.filter(({ status }) => status === 200)).toHaveLength(10);
     const refused = replies.filter(({ status }) => status !== 200).map(({ body }) => body.reason);
     expect(refused).toEqual(Array.from({ length: 4 }, () => 'insufficient_funds'));
