@@ -112,7 +112,8 @@ export class CarelessPayer {
         const n = ++this.#invoices;
         return {
           name: `Payee ${n}`,
-          addresses: [toBeHex(0xa00000 + n, 20), toBeHex(0xb00000 + n, 20)],
+          // Their last four digits differ, or the second would be a `similar_address`.
+          addresses: [toBeHex(0xa000 + n, 20), toBeHex(0xb000 + n, 20)],
           amount: BigInt(thousandths) * 10n ** BigInt(DECIMALS[asset] - 3),
           references: REFERENCES[chosen.reference](n),
         };
