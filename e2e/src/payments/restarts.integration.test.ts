@@ -37,6 +37,7 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries()).
       const hosted = new HostedNetwork();
       onTestFinished(() => hosted.stop(), 120_000);
       const others = await crowd(110, 40);
+      const { first = [], later = [] } = Object.groupBy(others, (_, at) => (at % 40 === 0 ? 'first' : 'later'));
       await hosted.start({ validators: VALIDATORS, members: NODES.length - VALIDATORS, extraArgs }, ['acme', 'globex']);
       const { network, members } = hosted;
       const total = rounds.reduce((sum, { rows }) => sum + rows, 0);
@@ -44,11 +45,15 @@ describe.skipIf(!GOQUORUM_BIN || QUORUM_NIGHTLY !== '1' || !postgresBinaries()).
 
       let signed = 0;
       for (const [at, { rows, fullBlocks, signal }] of rounds.entries()) {
-        await hosted.fillBlocks(fullBlocks, members[at % 2]);
+        const member = members[at % 2]!;
+        // Without their first nonces, the others' transactions stay at the member. If six nodes checked them as they
+        // arrived, a slow host would exceed GoQuorum's 30 seconds per request, and the full blocks would be over.
+        if (at === crowded) await hosted.sendTo(member, later);
+        await hosted.fillBlocks(fullBlocks, member);
         if (at === crowded) {
-          await hosted.sendTo(members[at % 2]!, others);
-          const { pending } = await network.call<{ pending: string }>(members[at % 2]!, 'txpool_status');
-          expect(Number(pending)).toBeGreaterThan(4_096);
+          await hosted.sendTo(member, first);
+          const status = () => network.call<{ pending: string }>(member, 'txpool_status');
+          await expect.poll(async () => Number((await status()).pending)).toBeGreaterThan(4_096);
         }
         const parts = files.map((file) => hosted.signFile({ ...file, rows: file.rows.slice(signed, signed + rows) }));
         await Promise.race(parts);
