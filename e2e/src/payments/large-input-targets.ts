@@ -26,14 +26,20 @@ export async function declareTargets(treasury: Treasury, token: string): Promise
     { selfServicePayees: true },
   );
   let count = 0;
+  let proposal: string | undefined;
   const payment = (): object => ({ token, receiver: addressOf(++count), amount: '1', reference: randomUUID() });
   const freeze = () => treasury.call('adele', '/v1/accounts/default/freeze', REASON);
   const create: Record<string, (action: string) => Promise<string>> = {
     accounts: async (action) => (action === 'freeze' ? 'default' : freeze().then(() => 'default')),
     approvals: async () => (await treasury.pay('alice', payment())).body.id,
     async changes() {
+      // A refused input leaves its proposal waiting, and a user may have only 20 of those.
+      if (proposal !== undefined) await treasury.call('adele', `/v1/changes/${proposal}/reject`, REASON);
       const payees = [{ name: `Supplier ${randomUUID()}`, address: addressOf(++count) }];
-      return (await treasury.call('alice', '/v1/payee-proposals', { payees })).body.proposal.id;
+      const { body } = await treasury.call('alice', '/v1/payee-proposals', { payees });
+      proposal = body.proposal?.id;
+      if (proposal === undefined) throw new Error(`the proposal was refused: ${JSON.stringify(body)}`);
+      return proposal;
     },
     // The token moves nothing, so the payment can be settled.
     transactions: async () =>
