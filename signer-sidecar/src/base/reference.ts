@@ -23,5 +23,7 @@ const BLANK = /^[\p{Default_Ignorable_Code_Point}\p{M}\s\u2800\ufffc\u{1d159}]+$
 
 /** The reference of a new payment. Searches and statements accept any `reference`, because earlier payments may have it. */
 export const newReference = reference
+  // References are compared in this form, in which a Korean syllable is three characters, and one ligature can be 18.
+  .refine((text) => text.normalize('NFKD').length <= 3 * MAX_REFERENCE_LENGTH, 'has too many ligatures or accents')
   .refine((text) => !BLANK.test(text), 'must have a visible character')
   .refine((text) => !FORMULA_ERROR.test(text), "is the error value of a spreadsheet's formula");

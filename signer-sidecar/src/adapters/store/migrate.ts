@@ -56,6 +56,7 @@ import { sql as redeemedCodes } from './migrations/0055-redeemed-codes.ts';
 import { sql as listOrder } from './migrations/0056-list-order.ts';
 import { sql as adminScopes } from './migrations/0057-admin-scopes.ts';
 import { sql as reportRanges } from './migrations/0058-report-ranges.ts';
+import { sql as fasterKeys } from './migrations/0059-faster-keys.ts';
 import type { Exec, Queries } from './store.ts';
 
 interface Migration {
@@ -127,6 +128,7 @@ const migrations: Migration[] = [
   { version: 56, name: 'list-order', sql: listOrder },
   { version: 57, name: 'admin-scopes', sql: adminScopes },
   { version: 58, name: 'report-ranges', sql: reportRanges },
+  { version: 59, name: 'faster-keys', sql: fasterKeys },
 ];
 
 export const NEWEST_MIGRATION: number = migrations.at(-1)!.version;

@@ -34,7 +34,11 @@ const from = pairs.map(({ hex }) => `\\+${hex.padStart(6, '0')}`).join('');
 const to = pairs.map((pair) => pair.to).join('');
 
 /** Normalizes twice, because an invisible character between two combining marks prevents their reordering. */
-const FOLDED = `translate(normalize(regexp_replace(normalize($1, NFKD), $re$${INVISIBLE}$re$, '', 'g'), NFKD), U&'${from}', $to$${to}$to$)`;
+export const DECOMPOSED: string = `normalize(regexp_replace(normalize($1, NFKD), $re$${INVISIBLE}$re$, '', 'g'), NFKD)`;
+export const translated = (text: string): string => `translate(${text}, U&'${from}', $to$${to}$to$)`;
+/** SQL: a regular expression for the characters that `translated` replaces. */
+export const TRANSLATABLE: string = `U&'[${from}]'`;
+const FOLDED = translated(DECOMPOSED);
 
 /** SQL: the column `reference` may differ from its key. Only such rows are in the indexes of keys. */
 export const IS_UNUSUAL = "(octet_length(reference) <> length(reference) OR strpos(reference, '  ') > 0)";
