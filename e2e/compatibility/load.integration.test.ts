@@ -25,7 +25,7 @@ import { postgresBinaries, TestPostgres } from '@quorum-operator/signer-sidecar/
 import { SOFTHSM_MODULE } from '@quorum-operator/signer-sidecar/test/token/softhsm-fixture.ts';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { cli, RELEASES_OF_TIER, sidecar, useStored } from './release-fixture.ts';
+import { cli, RELEASES, sidecar, useStored } from './release-fixture.ts';
 
 const log = pino({ level: 'silent' });
 
@@ -100,7 +100,7 @@ describe.skipIf(postgresBinaries() === undefined)('a released backup', () => {
     pki?.remove();
   });
 
-  describe.each(RELEASES_OF_TIER)('of release $name', (release) => {
+  describe.each(RELEASES)('of release $name', (release) => {
     const { path, json } = useStored(release);
     const database = `migration_${release.migration}`;
 
@@ -137,7 +137,7 @@ describe.skipIf(postgresBinaries() === undefined)('a released backup', () => {
       expect(await contentOf(openStore(server, log))).toEqual(inPlace);
     });
 
-    if (release === RELEASES_OF_TIER.at(-1))
+    if (release === RELEASES.at(-1))
       test('equals it too in the embedded database', async () => {
         const embedded = { kind: 'embedded', directory: path('embedded') } as const;
         expect(await load(embedded)).toMatchObject({ code: 0 });

@@ -6,13 +6,30 @@ export interface CheckResult {
   readonly passed: boolean;
 }
 
-const checks: { name: string; command: string; args: string[] }[] = [
-  { name: 'types (tsc)', command: 'tsc', args: ['--noEmit', '-p', 'tsconfig.json'] },
-  { name: "the page's API types (openapi-typescript)", command: 'node', args: ['e2e/src/page/write-types.ts'] },
-  { name: 'types of the page (tsc)', command: 'tsc', args: ['-p', 'page'] },
-  { name: 'format and lint (biome)', command: 'biome', args: ['ci', '--error-on-warnings', '.'] },
-  { name: 'import rules (dependency-cruiser)', command: 'node', args: ['tools/src/layers/main.ts'] },
-  { name: 'unused code (knip)', command: 'knip', args: [] },
+interface Check {
+  readonly name: string;
+  readonly command: string;
+  readonly args: string[];
+}
+
+/** Writes a file that other checks read. */
+const pageTypes: Check = {
+  name: "the page's API types (openapi-typescript)",
+  command: 'node',
+  args: ['e2e/src/page/write-types.ts'],
+};
+
+/** The lanes run at the same time, because the checks of the second each use only one core. */
+const lanes: Check[][] = [
+  [
+    { name: 'types (tsc)', command: 'tsc', args: ['--noEmit', '-p', 'tsconfig.json'] },
+    { name: 'types of the page (tsc)', command: 'tsc', args: ['-p', 'page'] },
+    { name: 'format and lint (biome)', command: 'biome', args: ['ci', '--error-on-warnings', '.'] },
+  ],
+  [
+    { name: 'import rules (dependency-cruiser)', command: 'node', args: ['tools/src/layers/main.ts'] },
+    { name: 'unused code (knip)', command: 'knip', args: [] },
+  ],
 ];
 
 /** Runs a program from node_modules/.bin or PATH with inherited output; resolves to its exit code. */
@@ -31,9 +48,14 @@ export function execute(command: string, args: string[], env: Record<string, str
 
 export async function runChecks(log: (line: string) => void): Promise<CheckResult[]> {
   const results: CheckResult[] = [];
-  for (const { name, command, args } of checks) {
-    log(`check: ${name}`);
-    results.push({ name, passed: (await execute(command, args)) === 0 });
-  }
+  const inOrder = async (checks: readonly Check[]): Promise<void> => {
+    for (const { name, command, args } of checks) {
+      log(`check: ${name}`);
+      const passed = (await execute(command, args)) === 0;
+      results.push({ name, passed });
+    }
+  };
+  await inOrder([pageTypes]);
+  await Promise.all(lanes.map(inOrder));
   return results;
 }

@@ -12,9 +12,6 @@ export const QUICK: readonly string[] = [
   // Each controller against a real API server.
   'operator/src/controllers/{consortium/consortium,quorum-node/quorum-node,tessera-node/tessera-node}.api.test.ts',
   'operator/src/controllers/{hsm-signer/hsm-signer,backup/backup,checklist/checklist}.api.test.ts',
-  'e2e/src/identity/oidc-provider.api.test.ts',
-  'e2e/src/gitops/marks.api.test.ts',
-  'cli/src/signer/check.api.test.ts',
   // The signer on SoftHSM and Postgres, up to a mined token transfer.
   'signer-sidecar/src/features/sending/end-to-end.integration.test.ts',
   'signer-sidecar/src/features/transfers/transfers.integration.test.ts',
@@ -23,11 +20,12 @@ export const QUICK: readonly string[] = [
   'signer-sidecar/src/server/gateway/gateway.integration.test.ts',
   'e2e/src/chart/admission.api.test.ts',
   'e2e/src/chart/chart.integration.test.ts',
-  'e2e/compatibility/*.test.ts',
+  // Loading a backup repeats the migrations that `signer` runs.
+  'e2e/compatibility/!(load.integration).test.ts',
 ];
 
 /** Quick files that are slow for each recorded release. They also run in the rest, with the other releases. */
-const SPLIT_BY_RELEASE = 'e2e/compatibility/{examples,files,load,signer}.*.test.ts';
+const SPLIT_BY_RELEASE = 'e2e/compatibility/{examples,files,signer}.*.test.ts';
 
 /** The quick tier has the oldest and the newest release, and the rest has those between. Any other run has all. */
 export function releasesOf<Release>(all: readonly Release[], tier: string | undefined): readonly Release[] {
