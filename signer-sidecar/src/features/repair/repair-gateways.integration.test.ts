@@ -67,6 +67,8 @@ test("marks all transactions as mined when a block has more than a gateway's bat
   await until(async () => (await send()) !== undefined);
   await until(async () => (await countOf('mined')) === 1);
   await chain.rpc('evm_setIntervalMining', [0]);
+  // The send window shrinks to 64 once the head block is 10 seconds old, and a slow host needs longer for the sends.
+  await chain.rpc('evm_mine', [Math.floor(Date.now() / 1000) + 3_600]);
   const hashes = await Promise.all(Array.from({ length: COUNT }, send));
   expect(new Set(hashes).size).toBe(COUNT);
   await until(async () => (await countOf('sent')) === COUNT);
