@@ -54,11 +54,6 @@ export async function startTokens(
   const servicePins = new SharedPinMemory(store, pinKey, SERVICE_PIN_SECONDS);
   const service =
     config.service && (await startService(config.service, metrics, log, { pins: servicePins, testEntry }));
-  // The login waits for the database, and a migration for the node. From then on, only this gateway may unseal keys.
-  store.whenReady().then(
-    () => service?.hsm.retryNow(),
-    () => undefined,
-  );
   return { hsm, service };
 }
 

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { NetworkHsm } from '../../../test/network-hsm/network-hsm.ts';
 import { makeNetworkKeys } from '../../../test/token/network-fixture.ts';
 import { makeTestToken } from '../../../test/token/softhsm-fixture.ts';
-import { type HsmClient, type HsmOptions, startHsm } from './client.ts';
+import { type AccountHsm, type HsmOptions, startHsm } from './client.ts';
 import { GoodPin } from './good-pin.ts';
 import { LocalPinMemory, type PinMemory } from './pin-memory.ts';
 import { packDirectory } from './tar.ts';
@@ -24,7 +24,7 @@ const unavailablePins: PinMemory = {
 };
 
 let device: NetworkHsm;
-let client: HsmClient | undefined;
+let client: AccountHsm | undefined;
 beforeEach(async () => {
   device = await NetworkHsm.create([TOKEN]);
   await makeNetworkKeys(device, TOKEN, ['service']);
@@ -35,7 +35,7 @@ afterEach(async () => {
 });
 
 /** Simulates a container restart in the named pod. */
-async function start(pod: string, pins: PinMemory, options: HsmOptions = device.options(TOKEN)): Promise<HsmClient> {
+async function start(pod: string, pins: PinMemory, options: HsmOptions = device.options(TOKEN)): Promise<AccountHsm> {
   await client?.stop();
   client = await startHsm(options, log, quick, { pins, goodPin: new GoodPin(join(device.directory, pod)) });
   return client;
@@ -60,23 +60,27 @@ it('reuses a PIN that logged in from this pod, across container and HSM restarts
   expect(countInLog('login')).toBe(before + 1);
 });
 
-it('ends its backoff when the database is back, but does not try a refused PIN again', async () => {
-  const pins = { ...unavailablePins };
-  const slow = { ...quick, restartFirstMs: 600_000, restartMaxMs: 600_000 };
-  const hsm = await startHsm(device.options(TOKEN), log, slow, { pins });
-  client = hsm;
+it('keeps its process while the database is down for longer than a login may take, and then logs in', async () => {
+  const pins = { ...unavailablePins, mayTry: vi.fn(unavailablePins.mayTry) };
+  client = await startHsm(device.options(TOKEN), log, { ...quick, loginTimeoutMs: 2_000 }, { pins });
+  const pid = client.pid();
   await fails('HSM_UNAVAILABLE');
+  await vi.waitFor(() => expect(pins.mayTry.mock.calls.length).toBeGreaterThan(2_000 / quick.pinPollMs + 5), 30_000);
   Object.assign(pins, { mayTry: async () => true, tried: async () => {} });
-  hsm.retryNow();
   await ready();
+  expect(client.pid()).toBe(pid);
+});
 
-  await hsm.stop();
+it('does not try a PIN that was replaced in its file while the database was down', async () => {
+  const pins = { ...unavailablePins };
   writeFileSync(device.pinFile(TOKEN.serial), 'service:slip');
-  const refused = await startHsm(device.options(TOKEN), log, slow, { pins });
-  client = refused;
-  await fails('PIN_INCORRECT');
-  refused.retryNow();
-  expect(refused.pid()).toBeUndefined();
+  const pid = (await start('one', pins)).pid();
+  await fails('HSM_UNAVAILABLE');
+  writeFileSync(device.pinFile(TOKEN.serial), TOKEN.pin);
+  await vi.waitFor(() => expect(client!.pid()).not.toBe(pid), 30_000);
+  Object.assign(pins, { mayTry: async () => true, tried: async () => {} });
+  await ready();
+  expect(countInLog('refused')).toBe(0);
 });
 
 it('does not try an unproven PIN in a new pod or after the PIN file changes', async () => {

@@ -12,6 +12,7 @@ import { KeyTests } from './key-tests.ts';
 import type { ConfiguredKey } from './keys.ts';
 import { Liveness } from './liveness.ts';
 import { LoginAttempts } from './login-attempts.ts';
+import { notTried } from './login-failures.ts';
 import { LocalPinMemory, type PinMemory } from './pin-memory.ts';
 import { PendingSignatures } from './requests.ts';
 import { readSigned, SignFrames } from './sign-frames.ts';
@@ -73,7 +74,6 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   readonly #liveness: Liveness;
   #stopping = false;
   #restart: NodeJS.Timeout | undefined;
-  #isBackingOff = false;
   #starting: NodeJS.Timeout | undefined;
 
   constructor(options: HsmOptions, log: Logger, tuning: HsmTuning, records: HsmRecords) {
@@ -243,14 +243,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#logins.stop();
   }
 
-  retryNow(): void {
-    if (!this.#isBackingOff || this.#stopping) return;
-    clearTimeout(this.#restart);
-    this.start();
-  }
-
   start(): void {
-    this.#isBackingOff = false;
     this.#reason = undefined;
     // Taken before the process reads the file, so that a change in between is not missed.
     this.#pinVersion = fileVersion(this.#options.pinFile);
@@ -331,7 +324,25 @@ export class Supervisor implements AccountHsm, ServiceHsm {
 
   async #mayLogIn(pin: string, brought: boolean): Promise<void> {
     const may = await this.#logins.mayLogIn(pin, brought, this.#pinVersion);
-    if (may !== undefined) this.#child?.channel.write(encodeControl({ type: 'log-in', may }));
+    if (may === 'unknown' && !this.#stopping && this.#hasCurrentPinFile()) this.#postponeLogin(pin);
+    else if (may !== undefined) this.#child?.channel.write(encodeControl({ type: 'log-in', may }));
+  }
+
+  /** Whether the process logs in from a PIN file, and neither that file nor the token's archive has changed since. */
+  #hasCurrentPinFile(): boolean {
+    const { pinFile, softhsm } = this.#options;
+    if (pinFile === undefined) return false;
+    return fileVersion(pinFile) === this.#pinVersion && fileVersion(softhsm?.archiveFile) === this.#archiveVersion;
+  }
+
+  /**
+   * Keeps the process waiting for the database. In an upgrade, nothing is unsealed between the migration and this login,
+   * and starting another process takes seconds on a busy host.
+   */
+  #postponeLogin(pin: string): void {
+    this.#error = { code: 'HSM_UNAVAILABLE', message: notTried('unknown').message };
+    this.#logins.step('preparing the login'); // renews the deadline
+    this.#restart = setTimeout(() => void this.#mayLogIn(pin, false), this.#tuning.pinPollMs);
   }
 
   async #loggedIn(keys: readonly HsmKey[], login: number): Promise<void> {
@@ -407,6 +418,7 @@ export class Supervisor implements AccountHsm, ServiceHsm {
     this.#idle = false;
     this.#epoch += 1;
     clearTimeout(this.#starting);
+    clearTimeout(this.#restart);
     this.#liveness.pause();
     this.#logins.processEnded();
     child.channel.destroy();
@@ -427,7 +439,6 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   #restartLater(): void {
     const { restartFirstMs, restartMaxMs } = this.#tuning;
     const delay = restartDelayMs(this.#failures, { firstMs: restartFirstMs, maxMs: restartMaxMs, random: Math.random });
-    this.#isBackingOff = true;
     this.#restart = setTimeout(() => this.start(), delay);
   }
 

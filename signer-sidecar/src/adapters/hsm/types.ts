@@ -73,8 +73,6 @@ export interface ServiceHsm extends HsmClient {
    * @throws HsmError
    */
   keyAccess(key: KeyName, digest?: Uint8Array): Promise<KeyAccess>;
-  /** Ends the backoff after a failed start, because its cause may be gone. A refused PIN is not tried again. */
-  retryNow(): void;
 }
 
 /** The account token's client. Its PIN comes from sealed credentials. */
