@@ -8,7 +8,9 @@ import { join } from 'node:path';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { findCluster } from '@quorum-operator/tools/cluster/find.ts';
 import { getField } from '@quorum-operator/tools/cluster/kubectl.ts';
+import { hierarchies, weighPods } from '@quorum-operator/tools/cluster/local/cgroups.ts';
 import { localObstacle } from '@quorum-operator/tools/cluster/local/cluster.ts';
+import { layout } from '@quorum-operator/tools/cluster/local/layout.ts';
 import { openCluster } from '@quorum-operator/tools/cluster/provider.ts';
 import {
   buildNetworkImages,
@@ -53,7 +55,7 @@ const ROLLED_BACK = 'alpha-validator';
 const WAITING = ['alpha', TENANT];
 const PAUSE_LIMIT_SECONDS = 15;
 const SOON = { timeout: 120_000, interval: 2_000 };
-const ROLLOUT = { timeout: 900_000, interval: 5_000 };
+const ROLLOUT = { timeout: 900_000, interval: 15_000 };
 
 describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
   const output = consoleOutput();
@@ -103,6 +105,7 @@ describe.skipIf(!possible)(TITLE, { timeout: 1_200_000 }, () => {
     release = await buildRelease();
     const built = await buildNetworkImages(parts, output.line, { also: ['fixture-postgres'] });
     cluster = await openCluster({ name: CLUSTER_NAME, prefer: 'local', log: output.line });
+    await weighPods(await hierarchies(), layout(CLUSTER_NAME).cgroup, 8);
     images = await loadNetworkImages(cluster, built, parts, output.line);
     await installRelease(cluster, release, images, parts);
     const issuers = await applyNetwork(cluster, images, release.example);

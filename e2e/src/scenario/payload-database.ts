@@ -112,7 +112,13 @@ export function serverPod(image: string, withPassword: string | undefined): PodS
         image,
         imagePullPolicy: 'IfNotPresent',
         command: ['/bin/sh', '-c', start(withPassword)],
-        readinessProbe: { exec: { command: ['pg_isready', '-h', '/data'] }, periodSeconds: 1, timeoutSeconds: 5 },
+        // As a readiness probe, this would take up to a tenth of a core for as long as the server runs.
+        startupProbe: {
+          exec: { command: ['pg_isready', '-h', '/data'] },
+          periodSeconds: 1,
+          timeoutSeconds: 5,
+          failureThreshold: 180,
+        },
         // The Production scenario connects eight gateways, which need more than 256Mi.
         resources: { requests: { cpu: '20m', memory: '64Mi' }, limits: { memory: '768Mi' } },
         securityContext: restrictedContainer,

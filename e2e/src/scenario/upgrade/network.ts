@@ -60,6 +60,24 @@ const CHANGES: Readonly<Record<string, object>> = {
   'bravo-member': { ...withoutSigner, tesseraRef: undefined, tenants: { organizations: [TENANT] } },
 };
 
+const requesting = (cpu: string) => ({ resources: { requests: { cpu } } });
+const smallTessera = { ...requesting('10m'), sidecar: requesting('10m') };
+
+/**
+ * CPU requests by resource name. The upgrade saturates a host with two cores, whose time is then divided by request.
+ * With its default request, a signing gateway waits for a core many times longer than it runs, and its pause measures
+ * the host. The containers that take no part in a payment make room.
+ */
+const CPU: Readonly<Record<string, object>> = {
+  'alpha-validator': { gateway: requesting('100m') },
+  'alpha-member': { gateway: requesting('100m') },
+  'bravo-signer': { gateway: requesting('130m') },
+  'alpha-tessera': smallTessera,
+  'bravo-tessera': smallTessera,
+  'charlie-validator': { gateway: requesting('20m') },
+  'delta-validator': { gateway: requesting('20m') },
+};
+
 const tenantNamespace = {
   apiVersion: 'v1',
   kind: 'Namespace',
@@ -93,7 +111,7 @@ function changed(manifest: Manifest): Manifest {
   if (spec === undefined) return manifest;
   const change =
     kind === 'Consortium' ? { organizations: [...spec.organizations!, { name: TENANT }] } : CHANGES[metadata.name];
-  return { ...manifest, spec: { ...spec, ...change } };
+  return { ...manifest, spec: { ...spec, ...change, ...CPU[metadata.name] } };
 }
 
 /** Applies the network and starts its Postgres server. Returns each organization's token issuer. */
@@ -119,7 +137,7 @@ async function startDatabases(cluster: Cluster, images: Images): Promise<void> {
   const beside = PLACEMENTS.map(({ organization }) => organizationNamespace(organization));
   await startPayloadDatabase(cluster, { image: imageOf(images, 'fixture-postgres'), beside });
   // An external server has its own cores. With its small default request, it would starve while pods start.
-  await resizeDatabase(cluster, '250m');
+  await resizeDatabase(cluster, '200m');
   for (const { organization } of PLACEMENTS) {
     const ca = ['configmap/organization-ca', '-n', organizationNamespace(organization)];
     await kubectlWithin(cluster, 120, ['wait', ...ca, '--for=create']);

@@ -46,6 +46,15 @@ export async function createCgroups(layout: Hierarchies, name: string): Promise<
   }
 }
 
+/**
+ * Multiplies the CPU weight of a cluster's pods. By default, all pods together weigh as much as one thread of the control
+ * plane or of a test, which a real cluster runs on other hosts.
+ */
+export async function weighPods(layout: Hierarchies, name: string, factor: number): Promise<void> {
+  if (layout.version === 2) await writeFile(join(ROOT, name, 'cpu.weight'), String(100 * factor));
+  else await writeFile(join(ROOT, 'cpu', name, 'cpu.shares'), String(1024 * factor));
+}
+
 /** With v2, a child cgroup has only the controllers that its parent enables. */
 async function enableControllers(): Promise<void> {
   const readList = async (file: string) => (await readFile(join(ROOT, file), 'utf8')).trim().split(' ');
