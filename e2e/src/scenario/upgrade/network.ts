@@ -61,21 +61,24 @@ const CHANGES: Readonly<Record<string, object>> = {
 };
 
 const requesting = (cpu: string) => ({ resources: { requests: { cpu } } });
-const smallTessera = { ...requesting('10m'), sidecar: requesting('10m') };
+const nodeWith = (gatewayCpu: string) => ({ ...requesting('25m'), gateway: requesting(gatewayCpu) });
+const smallTessera = { ...requesting('5m'), sidecar: requesting('5m') };
 
 /**
  * CPU requests by resource name. The upgrade saturates a host with two cores, whose time is then divided by request.
- * With its default request, a signing gateway waits for a core many times longer than it runs, and its pause measures
- * the host. The containers that take no part in a payment make room.
+ * A new gateway needs up to 3 s of CPU to take over, so with the default request its pause measures the host. These
+ * requests give bravo's signer about the half core that it has in Production, and leave room for its third pod.
  */
 const CPU: Readonly<Record<string, object>> = {
-  'alpha-validator': { gateway: requesting('100m') },
-  'alpha-member': { gateway: requesting('100m') },
-  'bravo-signer': { gateway: requesting('130m') },
+  'alpha-validator': nodeWith('60m'),
+  'alpha-member': nodeWith('60m'),
   'alpha-tessera': smallTessera,
+  'bravo-signer': { gateway: requesting('270m') },
+  'bravo-validator': nodeWith('30m'),
+  'bravo-member': nodeWith('30m'),
   'bravo-tessera': smallTessera,
-  'charlie-validator': { gateway: requesting('20m') },
-  'delta-validator': { gateway: requesting('20m') },
+  'charlie-validator': nodeWith('10m'),
+  'delta-validator': nodeWith('10m'),
 };
 
 const tenantNamespace = {
@@ -97,6 +100,7 @@ const tenantSigner = {
     environment: 'Development',
     placement: 'Deployment',
     replicas: 1,
+    gateway: requesting('25m'),
     host: { organization: 'bravo' },
     database: { provision: { storage: { size: '1Gi' } } },
     rpc: { clients },
@@ -137,7 +141,7 @@ async function startDatabases(cluster: Cluster, images: Images): Promise<void> {
   const beside = PLACEMENTS.map(({ organization }) => organizationNamespace(organization));
   await startPayloadDatabase(cluster, { image: imageOf(images, 'fixture-postgres'), beside });
   // An external server has its own cores. With its small default request, it would starve while pods start.
-  await resizeDatabase(cluster, '200m');
+  await resizeDatabase(cluster, '120m');
   for (const { organization } of PLACEMENTS) {
     const ca = ['configmap/organization-ca', '-n', organizationNamespace(organization)];
     await kubectlWithin(cluster, 120, ['wait', ...ca, '--for=create']);
