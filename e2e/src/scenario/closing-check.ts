@@ -81,7 +81,8 @@ export async function closingCheck(
     await expect.poll(() => blockNumber(cluster, network, MEMBER), POLL).toBeGreaterThanOrEqual(head);
     const block = [hex(head), false];
     const { hash } = await callNode<{ hash: string }>(cluster, network, MEMBER, 'eth_getBlockByNumber', block);
-    await expect.poll(() => askAll('eth_getBlockByNumber', ...block)).toMatchObject(nodes.map(() => ({ hash })));
+    // Each attempt starts a process per node, which can outlast the default timeout on a saturated host.
+    await expect.poll(() => askAll('eth_getBlockByNumber', ...block), POLL).toMatchObject(nodes.map(() => ({ hash })));
 
     // 3. The payee was paid once.
     for (const [at, first] of payments.entries()) {
