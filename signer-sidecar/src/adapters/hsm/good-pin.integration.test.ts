@@ -83,6 +83,18 @@ it('does not try a PIN that was replaced in its file while the database was down
   expect(countInLog('refused')).toBe(0);
 });
 
+it('does not try a PIN that was replaced in its file just before the database returned', async () => {
+  const mayTry = vi.fn(async () => true);
+  mayTry.mockImplementationOnce(async () => {
+    writeFileSync(device.pinFile(TOKEN.serial), TOKEN.pin);
+    return true;
+  });
+  writeFileSync(device.pinFile(TOKEN.serial), 'service:slip');
+  await start('one', { mayTry, tried: async () => {} });
+  await ready();
+  expect(countInLog('refused')).toBe(0);
+});
+
 it('does not try an unproven PIN in a new pod or after the PIN file changes', async () => {
   await start('one', new LocalPinMemory());
   await ready();

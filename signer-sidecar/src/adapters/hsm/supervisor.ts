@@ -325,6 +325,8 @@ export class Supervisor implements AccountHsm, ServiceHsm {
   async #mayLogIn(pin: string, brought: boolean): Promise<void> {
     const may = await this.#logins.mayLogIn(pin, brought, this.#pinVersion);
     if (may === 'unknown' && !this.#stopping && this.#hasCurrentPinFile()) this.#postponeLogin(pin);
+    else if (may === 'yes' && fileVersion(this.#options.pinFile) !== this.#pinVersion)
+      this.#kill('had an outdated PIN');
     else if (may !== undefined) this.#child?.channel.write(encodeControl({ type: 'log-in', may }));
   }
 
