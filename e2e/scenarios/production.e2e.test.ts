@@ -31,8 +31,8 @@ import {
 } from '../src/scenario/live-checklist.ts';
 import { COLLECTORS, collectedFiles } from '../src/scenario/log-collector.ts';
 import { type NodeAgents, readyNodeAgents, restrictNodeAgents } from '../src/scenario/node-agents.ts';
-import { DATABASE_NAMESPACE, labelledSpec } from '../src/scenario/payload-database.ts';
-import { DEPLOYMENT_SIGNERS, KUBE_NODES, TESSERA } from '../src/scenario/production.ts';
+import { DATABASE_NAMESPACE, labelledSpec, resizeDatabase } from '../src/scenario/payload-database.ts';
+import { DEPLOYMENT_SIGNERS, KUBE_NODES, SPARE_CPU, TESSERA } from '../src/scenario/production.ts';
 import { addTenant, followGuide, runStep, sendFirstTransaction } from '../src/scenario/production-guide.ts';
 import { openPlatform, type Platform } from '../src/scenario/production-platform.ts';
 import { restrictedContainer, restrictedPod } from '../src/scenario/restricted-pod.ts';
@@ -385,6 +385,9 @@ describe.skipIf(!possible)('a network in Production (QUORUM_NIGHTLY=1, GOQUORUM_
     }, 300_000);
 
     test('user.key-backup, tessera.key-backup and logs.backup fail without a QuorumBackup, and recover with a new one', async () => {
+      // From here on, a backup Job or a member can start beside the shared database, and leave it too little CPU to
+      // accept connections. The earlier tests of placement need the room.
+      await resizeDatabase(cluster, SPARE_CPU);
       const inNamespace = ['-n', organizationNamespace('alpha')];
       const backup = JSON.parse(await kubectl('get', 'quorumbackup', 'nightly', ...inNamespace, '-o', 'json'));
       await kubectl('delete', 'quorumbackup', 'nightly', ...inNamespace, '--timeout=60s');

@@ -11,8 +11,8 @@ import { createIssuer } from '@quorum-operator/tools/demo/users.ts';
 import { blocksUnder, commandsUnder, sectionOf } from '../docs/page.ts';
 import { shell, withProxy } from '../docs/quick-start.ts';
 import { PROGRAM } from './kubectl-quorum.ts';
-import { addDatabase, resizeDatabase, trustClients } from './payload-database.ts';
-import { addAttestations, addTenantValues, fillInExample, SPARE_CPU } from './production.ts';
+import { addDatabase, trustClients } from './payload-database.ts';
+import { addAttestations, addTenantValues, fillInExample } from './production.ts';
 import { handOver, type Platform } from './production-platform.ts';
 
 const PAGE = 'production.md';
@@ -68,8 +68,6 @@ export async function addTenant(platform: Platform): Promise<void> {
       commandsUnder(PAGE, FILL_IN) +
         commandsUnder(PAGE, heading).replaceAll('alpha bravo charlie delta', organizations),
     );
-  // The new member can start beside the shared database, and leave it too little CPU to accept connections.
-  await resizeDatabase(cluster, SPARE_CPU);
   await step('4. Install the network', 'echo');
   await trustClients(cluster, await readFile(file('echo/organization-ca.crt'), 'utf8'));
   await addDatabase(cluster, 'echo_signer');
