@@ -219,7 +219,7 @@ describe('ledger observer', () => {
     await expectComplete();
   });
 
-  test.each(['was stored', 'was not stored'])(
+  test.each(['was stored', 'was not stored', 'was stored before the lease expired'])(
     'counts a batch once when the database response is lost and the batch %s',
     async (outcome) => {
       let lose = 0;
@@ -231,6 +231,7 @@ describe('ledger observer', () => {
             if (stores) lose += 1;
             const lost = stores && lose <= 2;
             const rows = lost && outcome === 'was not stored' ? [] : await target.query(sql, parameters);
+            if (lost && outcome.endsWith('expired')) await target.query('UPDATE ledger_lease SET expires_at = now()');
             if (lost) throw new CommitUnknownError('the connection was lost');
             return rows;
           };

@@ -279,7 +279,8 @@ export class Observer {
   /** Whether a write with a lost response succeeded: the cursor is then where this batch put it. */
   async #isStored(scan: Scan, batch: readonly BlockEvents[]): Promise<boolean> {
     const { holder, chainKey, earlierChainKeys } = this.#parts;
-    // If the term changed, another observer has counted the batch.
+    // If the term changed, another observer may have stored and counted the batch. The metrics then leave it out,
+    // because the rows do not show who wrote them.
     if ((await this.#parts.store.lease(holder, chainKey, this.#options.leaseSeconds, earlierChainKeys)) !== this.#term)
       return false;
     const now = (await this.#parts.store.scans()).find(({ id }) => id === scan.id);

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@quorum-operator/common/test/until.ts';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { ManualChain, observe, silent } from '../../../test/ledger/ledger-fixture.ts';
 import { postgresBinaries, TestPostgres } from '../../../test/store/postgres-fixture.ts';
 import type { ChainClient } from '../../adapters/geth/chain.ts';
@@ -36,6 +36,7 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
     const second = observe(chain.client, other, { holder: 'node-1/1', leaseSeconds: 1, batchBlocks: 3 });
     first.observer.start();
     second.observer.start();
+    for (const { observer } of [first, second]) onTestFinished(() => observer.stop());
     let sent = 0;
     const load = async (blocks: number) => {
       for (let block = 0; block < blocks; block += 1) {
@@ -65,7 +66,10 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
     expect(await number(other, 'ledger_transactions')).toBe(sent);
     expect(await number(other, '(SELECT DISTINCT hash FROM ledger_transactions) AS t')).toBe(sent);
     const counted = async ({ metric }: typeof first) => (await metric('quorum_ledger_transactions_total')) ?? 0;
-    expect((await counted(first)) + (await counted(second))).toBe(sent);
+    // The metrics count nothing twice. Each crash can hide one batch, if its commit is unconfirmed and the lease changes hands.
+    const uncounted = sent - (await counted(first)) - (await counted(second));
+    expect(uncounted).toBeGreaterThanOrEqual(0);
+    expect(uncounted).toBeLessThanOrEqual(3 * 15);
     // Every line is logged. A crash may repeat some.
     const printed = new Set(
       [...first.texts, ...second.texts]
@@ -73,7 +77,6 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
         .map((text) => JSON.parse(text).hash),
     );
     expect(printed.size).toBe(sent);
-    await second.observer.stop();
   });
 
   test('holds only one batch during a ten-minute database outage, then catches up', async () => {
@@ -92,6 +95,7 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
     const one = observe(watched, store, { holder: 'node-3/1', leaseSeconds: 1, batchBlocks: 20, now });
     await chain.mine();
     one.observer.start();
+    onTestFinished(() => one.observer.stop());
     await until(async () => (await one.metric('quorum_ledger_block')) === (await chain.head()));
     const [before, counted] = [await chain.head(), (await one.metric('quorum_ledger_transactions_total')) ?? 0];
     await postgres.kill();
@@ -112,7 +116,6 @@ describe.skipIf(postgresBinaries() === undefined)('ledger observer on Postgres',
       `SELECT count(*) AS n, count(DISTINCT hash) AS d ${stored}`,
     );
     expect([Number(row!.n), Number(row!.d)]).toEqual([900, 900]);
-    await one.observer.stop();
   });
 
   test('keeps the number of account series bounded under a flood of new accounts', async () => {

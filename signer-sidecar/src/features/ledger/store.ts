@@ -53,7 +53,7 @@ export class LedgerStore {
     const [row] = await this.#store.query<{ term: string | number }>(
       `INSERT INTO ledger_lease AS l (chain, holder, term, expires_at) VALUES ($2, $1, 1, now() + make_interval(secs => $3))
        ON CONFLICT (single) DO UPDATE SET holder = $1, expires_at = now() + make_interval(secs => $3),
-         term = CASE WHEN l.holder = $1 AND l.expires_at > now() THEN l.term ELSE l.term + 1 END
+         term = CASE WHEN l.holder = $1 THEN l.term ELSE l.term + 1 END
        WHERE l.chain = ANY($4::text[]) AND (l.holder = $1 OR l.expires_at <= now()
          OR (l.holder LIKE '%${NOT_INDEXING}' AND $1 NOT LIKE '%${NOT_INDEXING}'))
        RETURNING term`,
