@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import process from 'node:process';
 import { HSMSIGNERS, QUORUMBACKUPS, QUORUMNODES, TESSERANODES } from '@quorum-operator/common/api/resources.ts';
 import { FIELD_MANAGER, LEASE_NAME } from '@quorum-operator/common/base/names.ts';
-import { connect, type KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { connect, type Fence, type KubeClient } from '@quorum-operator/common/kube/client.ts';
 import type { Logger } from 'pino';
 import { type OperatorConfig, readConfig } from './base/config.ts';
 import { checkImages, checkInstallation } from './base/installation.ts';
@@ -40,7 +40,12 @@ import { LeaderElector } from './runtime/lease.ts';
 /** Time for running reconciles to finish after SIGTERM. The pod's grace period is 30 s. */
 const STOP_MS = 20_000;
 
-function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger): ControllerDeps {
+function controllerDeps(
+  client: KubeClient,
+  config: OperatorConfig,
+  log: Logger,
+  fence: Fence | undefined,
+): ControllerDeps {
   const now = () => client.clock.now();
   client.clock.onChange = (aheadSeconds) => {
     if (aheadSeconds === undefined) log.info("The clock matches the API server's again");
@@ -58,7 +63,7 @@ function controllerDeps(client: KubeClient, config: OperatorConfig, log: Logger)
     preconditions: new Preconditions(client, informers),
     events: new EventRecorder(client, { controller: 'quorum-operator.io/operator', instance: config.podName, log }),
     informers,
-    gateways: new GatewayClient({ credentials }),
+    gateways: new GatewayClient({ credentials, fence }),
   };
 }
 
@@ -85,10 +90,19 @@ async function main(): Promise<void> {
   checkInstallation(process.env);
   const log = createLogger(config.logLevel);
   const signal = stopSignal(log);
-  const client = connect({ userAgent: FIELD_MANAGER });
+  // A renewal has its own client, so that it does not queue behind thousands of lists when all watches expire at once.
+  const leaseClient = connect({ userAgent: FIELD_MANAGER });
+  const elector = new LeaderElector(leaseClient, {
+    namespace: config.namespace,
+    name: LEASE_NAME,
+    log,
+    onLost: () => process.exit(1),
+  });
+  const fence: Fence | undefined = config.leaderElection ? elector.fence.bind(elector) : undefined;
+  const client = connect({ userAgent: FIELD_MANAGER, metrics: leaseClient.metrics, fence });
   await checkImages(process.env, client, log);
   client.metrics.collectProcessMetrics();
-  const deps = controllerDeps(client, config, log);
+  const deps = controllerDeps(client, config, log, fence);
   const { informers } = deps;
   resourceMetrics(client.metrics.registry, {
     resources: () => [
@@ -102,13 +116,6 @@ async function main(): Promise<void> {
   });
   volumeMetrics(client.metrics.registry, () => informers.pods.list());
   backupMetrics(client.metrics.registry, () => listForMetrics(informers, QUORUMBACKUPS));
-  // A renewal must not queue behind thousands of lists, as when every namespace's watches expire at once.
-  const elector = new LeaderElector(connect({ userAgent: FIELD_MANAGER, metrics: client.metrics }), {
-    namespace: config.namespace,
-    name: LEASE_NAME,
-    log,
-    onLost: () => process.exit(1),
-  });
   const lock = new ConsortiumLock(client, config.namespace, deps.now);
   const removals = new RemovalLock();
   const paired = new PairedStops(deps);
@@ -134,7 +141,7 @@ async function main(): Promise<void> {
     alive: [
       {
         name: 'lease',
-        check: () => (elector.isHealthy ? undefined : 'the leader lease expired without being renewed'),
+        check: () => (elector.isHealthy ? undefined : 'the renewal of the leader lease hangs'),
       },
     ],
     ready: [

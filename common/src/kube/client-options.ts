@@ -54,7 +54,12 @@ export interface DeleteOptions extends RequestOptions {
   gracePeriodSeconds?: number;
 }
 
+/** Runs a write only while this process may write. The write gets a signal that also aborts when that ends. */
+export type Fence = <T>(signal: AbortSignal, write: (signal: AbortSignal) => Promise<T>) => Promise<T>;
+
 export interface ClientOptions {
+  /** Guards every request but GET. The time that a request waits counts against its timeout. */
+  fence?: Fence | undefined;
   metrics?: KubeMetrics;
   /** Connection pool size for requests other than watches. Defaults to 16. */
   connections?: number;

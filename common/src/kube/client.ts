@@ -4,6 +4,7 @@ import type {
   ClientOptions,
   CreateOptions,
   DeleteOptions,
+  Fence,
   JsonPatch,
   ListOptions,
   RequestOptions,
@@ -39,11 +40,13 @@ export class KubeClient {
   /** Local clock, corrected by the API server's responses. */
   readonly clock: ServerClock;
   readonly #transport: Transport;
+  readonly #fence: Fence | undefined;
 
   constructor(access: AccessSource, options: ClientOptions = {}) {
     this.metrics = options.metrics ?? new KubeMetrics();
     this.#transport = new Transport(access, options.connections ?? 16, options.userAgent ?? 'kube-client');
     this.clock = this.#transport.clock;
+    this.#fence = options.fence;
   }
 
   async get<T extends KubeObject>(
@@ -247,18 +250,22 @@ export class KubeClient {
     const name = `${call.method} ${call.path}`;
     const limit = deadline(call.timeoutMs ?? DEFAULT_TIMEOUT_MS, call.signal);
     const stop = this.metrics.requestDuration.startTimer();
-    try {
-      const response = await this.#counted(call.method, () =>
+    const send = (signal: AbortSignal): Promise<HttpResponse> =>
+      this.#counted(call.method, () =>
         this.#transport.send({
           method: call.method,
           path,
-          signal: limit.signal,
+          signal,
           untimed: limit.suspend,
           accept: call.accept,
           ...(call.body === undefined ? {} : { body: JSON.stringify(call.body) }),
           ...(call.contentType === undefined ? {} : { contentType: call.contentType }),
         }),
       );
+    try {
+      const response = await (this.#fence && call.method !== 'GET'
+        ? this.#fence(limit.signal, send)
+        : send(limit.signal));
       if (response.statusCode >= 300) {
         throw await apiError(response, name, call.body);
       }

@@ -6,6 +6,8 @@ import { OPERATOR_NAMESPACE } from '@quorum-operator/tools/demo/install.ts';
 import { processesIn } from './evidence.ts';
 import { killPod, signal } from './kill-pod.ts';
 
+const LEASE = ['lease', 'quorum-operator', '-n', OPERATOR_NAMESPACE];
+
 export async function killOperator(cluster: Cluster): Promise<void> {
   await Promise.all((await operatorPods(cluster)).map((name) => killPod(cluster, OPERATOR_NAMESPACE, name)));
 }
@@ -19,11 +21,10 @@ export async function killOperatorUntilNewLeader(cluster: Cluster): Promise<numb
 }
 
 /**
- * Blocks the operator's route to the API server, so that the leader gives up its Lease. Local clusters only. Returns
- * the seconds from the route's return until another process leads.
+ * Blocks the operator's route to the API server, so that the leader's Lease expires. Local clusters only. Returns the
+ * seconds from the route's return until a process renews or takes the Lease.
  */
 export async function cutOffOperator(cluster: Cluster, seconds: number): Promise<number> {
-  const before = await leader(cluster);
   const address = await getField(cluster, ['service', 'kubernetes', '-n', 'default'], '{.spec.clusterIP}');
   // Use a single command, because the container may exit before the route is restored.
   const commands = 'ip route add unreachable "$0"; sleep "$1"; ip route del unreachable "$0"';
@@ -33,7 +34,10 @@ export async function cutOffOperator(cluster: Cluster, seconds: number): Promise
       run('nsenter', ['--net', '--target', `${pid}`, '--', 'sh', '-ec', commands, address, `${seconds}`]),
     ),
   );
-  return waitForNewLeader(cluster, before, performance.now());
+  const [restored, restoredAt] = [performance.now(), Date.now()];
+  const isRenewed = async () => Date.parse(await getField(cluster, LEASE, '{.spec.renewTime}')) > restoredAt;
+  await poll(isRenewed, { timeoutMs: 180_000, everyMs: 500, what: 'the operator to lead again' });
+  return (performance.now() - restored) / 1000;
 }
 
 /**
@@ -87,7 +91,7 @@ async function processOf(cluster: Cluster, pod: string): Promise<number> {
 
 /** Empty while there is no leader. */
 async function leader(cluster: Cluster): Promise<string> {
-  return getField(cluster, ['lease', 'quorum-operator', '-n', OPERATOR_NAMESPACE], '{.spec.holderIdentity}');
+  return getField(cluster, LEASE, '{.spec.holderIdentity}');
 }
 
 async function waitForNewLeader(cluster: Cluster, before: string, since: number): Promise<number> {

@@ -1,5 +1,5 @@
-import { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import { LEASES } from '@quorum-operator/common/kube/resources.ts';
+import { connect, KubeClient } from '@quorum-operator/common/kube/client.ts';
+import { CONFIGMAPS, LEASES } from '@quorum-operator/common/kube/resources.ts';
 import { apiServer } from '@quorum-operator/common/test/api-server/worker-api-server.ts';
 import { testClient, testNamespace } from '@quorum-operator/common/test/api-testing.ts';
 import { delayByDefault } from '@quorum-operator/common/test/delays.ts';
@@ -82,7 +82,7 @@ it('keeps the lease by renewing it, and writes times with microseconds', async (
   b.abort.abort();
 });
 
-it('takes over after the lease expires, by which time the disconnected leader has stepped down', async () => {
+it('takes over after the lease expires, by which time the disconnected leader has stopped writing', async () => {
   const { elector, lease } = await setup();
   const { proxy, client } = await clientBehindFaultProxy();
   const a = elector('a', client);
@@ -94,13 +94,59 @@ it('takes over after the lease expires, by which time the disconnected leader ha
   proxy.fault = () => ({ kind: 'hang' });
   const { renewTime } = (await lease())!.spec!;
   expect(await waiting).toBe(true);
-  // Checked before any further wait: the old leader has already stepped down.
-  expect(a.lost).toEqual(['a']);
+  expect(a.elector.isLeader).toBe(false);
   // The lease runs from the last renewal, which can precede the outage.
   const { acquireTime } = (await lease())!.spec!;
   expect(Date.parse(acquireTime!) - Date.parse(renewTime!)).toBeGreaterThan(QUICK.leaseMs - QUICK.retryMs);
-  expect(a.elector.isLeader).toBe(false);
+  proxy.fault = () => undefined;
+  await until(() => a.lost.length > 0, 'the former leader exits');
 });
+
+/** A leader that has missed its renew deadline. `write` goes through its fence to a working API server. */
+async function pausedLeader() {
+  const parts = await setup();
+  const { proxy, client } = await clientBehindFaultProxy();
+  const a = parts.elector('a', client);
+  await a.acquire();
+  const fenced = connect({ kubeconfig: apiServer().kubeconfig, fence: a.elector.fence.bind(a.elector) });
+  onTestFinished(() => fenced.close());
+  proxy.fault = () => ({ kind: 'hang' });
+  await until(() => !a.elector.isLeader, 'the renew deadline passes');
+  const metadata = { namespace: parts.namespace, name: 'written' };
+  const write = (timeoutMs: number) =>
+    fenced.create(CONFIGMAPS, { apiVersion: 'v1', kind: 'ConfigMap', metadata }, { timeoutMs });
+  const reconnect = () => {
+    proxy.fault = () => undefined;
+  };
+  return { ...parts, a, write, reconnect, written: () => fenced.get(CONFIGMAPS, metadata) };
+}
+
+it('holds writes while a renewal is overdue, and continues if nobody took the lease', async () => {
+  const { a, write, written, reconnect, lease } = await pausedLeader();
+  const waiting = write(50_000);
+  await expect(write(QUICK.leaseMs)).rejects.toThrow('not sent');
+  expect(await written()).toBeUndefined();
+  reconnect();
+  await waiting;
+  expect(await written()).toBeDefined();
+  expect(a.lost).toEqual([]);
+  expect((await lease())?.spec).toMatchObject({ holderIdentity: 'a', leaseTransitions: 0 });
+});
+
+it.each(['released', 'deleted'])(
+  'exits without a write if another process led and %s the lease meanwhile',
+  async (end) => {
+    const { a, write, written, reconnect, elector, direct, namespace } = await pausedLeader();
+    const b = elector('b', undefined, ENDLESS);
+    await b.acquire();
+    await b.elector.release();
+    if (end === 'deleted') await direct.delete(LEASES, { namespace, name: 'operator' });
+    reconnect();
+    await until(() => a.lost.length > 0, 'the former leader exits');
+    await expect(write(500)).rejects.toThrow('not sent');
+    expect(await written()).toBeUndefined();
+  },
+);
 
 it("ignores the holder's clock when deciding whether a lease has expired", async () => {
   const { direct, namespace, elector } = await setup();

@@ -1,34 +1,55 @@
 import type { KubeClient } from '@quorum-operator/common/kube/client.ts';
-import type { RequestOptions } from '@quorum-operator/common/kube/client-options.ts';
 import { KubeMetrics } from '@quorum-operator/common/kube/metrics.ts';
 import type { KubeObject } from '@quorum-operator/common/kube/types.ts';
-import { expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { LeaderElector } from './lease.ts';
 
 /** Stand-in for an overloaded API server that creates the lease and never responds to a renewal. */
 function overloaded(): KubeClient {
-  const later = (_type: object, _key: object, _patch: object, { signal }: RequestOptions) =>
-    new Promise<KubeObject>((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)));
   return {
     metrics: new KubeMetrics(),
     get: async () => undefined,
     create: async (_: object, lease: KubeObject) => lease,
-    patch: later,
+    patch: () => new Promise(() => {}),
   } as unknown as KubeClient;
 }
 
-it('steps down before the lease expires when a renewal hangs', async () => {
-  const times = { leaseMs: 600, renewDeadlineMs: 300, retryMs: 50 };
-  const lost = Promise.withResolvers<string>();
-  const elector = new LeaderElector(overloaded(), {
-    ...times,
-    namespace: 'n',
-    name: 'l',
-    onLost: () => lost.resolve('lost'),
-  });
+async function leader() {
+  const [client, onLost] = [overloaded(), vi.fn()];
+  const elector = new LeaderElector(client, { namespace: 'n', name: 'l', onLost });
   expect(await elector.acquire(new AbortController().signal)).toBe(true);
-  // Much longer than the lease, to allow for a busy host. Without its own deadline the renewal would hang forever.
-  const never = new Promise((resolve) => setTimeout(resolve, 3_000, 'still leading'));
-  expect(await Promise.race([lost.promise, never])).toBe('lost');
-  expect(elector.isLeader).toBe(false);
+  return { elector, onLost, gauge: async () => (await client.metrics.leader.get()).values[0]?.value };
+}
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+it('aborts a write under way before the lease expires when a renewal hangs, and does not exit', async () => {
+  const { elector, onLost, gauge } = await leader();
+  let write!: AbortSignal;
+  void elector.fence(new AbortController().signal, (signal) => {
+    write = signal;
+    return new Promise(() => {});
+  });
+  await vi.advanceTimersByTimeAsync(9_999);
+  expect([elector.isLeader, await gauge(), write.aborted]).toEqual([true, 1, false]);
+  await vi.advanceTimersByTimeAsync(1);
+  expect([elector.isLeader, await gauge(), write.aborted]).toEqual([false, 0, true]);
+  expect(onLost).not.toHaveBeenCalled();
+});
+
+it('starts no write after a stall, even before any timer has fired', async () => {
+  const { elector } = await leader();
+  vi.spyOn(performance, 'now').mockReturnValueOnce(performance.now() + 10_000);
+  const write = vi.fn();
+  await expect(elector.fence(AbortSignal.abort(), write)).rejects.toThrow('not sent');
+  expect(write).not.toHaveBeenCalled();
+});
+
+it('fails the liveness check only when a renewal never ends', async () => {
+  const { elector } = await leader();
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(elector.isHealthy).toBe(true);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(elector.isHealthy).toBe(false);
 });

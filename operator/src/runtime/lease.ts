@@ -15,11 +15,11 @@ export interface LeaseOptions {
   identity?: string;
   /** Time without an observed renewal after which another process may take the lease. Defaults to 15 s. */
   leaseMs?: number;
-  /** The leader steps down if it cannot renew for this long. Defaults to 10 s. */
+  /** The leader stops writing if it cannot renew for this long. Defaults to 10 s. */
   renewDeadlineMs?: number;
   /** Delay between attempts. Defaults to 2 s. */
   retryMs?: number;
-  /** Called when the lease is lost, but not after `release`. The process must stop at once, ideally by exiting. */
+  /** Called when another process has taken the lease. This process must exit, because its state in memory is outdated. */
   onLost(): void;
   log?: Logger;
   now?: () => Date;
@@ -30,6 +30,9 @@ type LeaseSpec = NonNullable<Lease['spec']>;
 /**
  * Leader election with a Lease, as in client-go. A candidate takes the lease after observing no renewal for its whole
  * duration on the local monotonic clock, so host clocks need not agree.
+ *
+ * Unlike in client-go, a leader that cannot renew in time pauses its writes, and continues if nobody took the lease. A
+ * restart would add its own load to the busy host or API server that caused the delay, and miss the deadline again.
  */
 export class LeaderElector {
   readonly identity: string;
@@ -38,12 +41,12 @@ export class LeaderElector {
   /** Last observed state of the lease, and the local time at which that state was first seen. */
   #observed: { state: string; at: number; lease: Lease } | undefined;
   #renewedAt = 0;
-  /**
-   * Aborts a renewal at the renew deadline. A renewal is several requests, each retried after Retry-After, so on an
-   * overloaded API server it could outlast the lease and leave two leaders.
-   */
-  #renewDeadline: AbortSignal | undefined;
-  #leading = false;
+  #attemptedAt = 0;
+  /** Whether this process was the last known holder. */
+  #holding = false;
+  #overdue: NodeJS.Timeout | undefined;
+  #paused = false;
+  readonly #writes = new Set<AbortController>();
   #stopped = new AbortController();
   #renewing: Promise<void> = Promise.resolve();
 
@@ -61,14 +64,29 @@ export class LeaderElector {
     client.metrics.leaderSlowpath.inc({ name: options.name }, 0);
   }
 
+  /** Whether this process may write. It reads the clock, because timers fire late after a stall. */
   get isLeader(): boolean {
-    return this.#leading;
+    return this.#holding && performance.now() - this.#renewedAt < this.#options.renewDeadlineMs;
   }
 
-  /** False if this process still acts as leader long after its lease expired. It is then hung and must be restarted. */
+  /** False if the holder has long stopped trying to renew. It is then hung and must be restarted. */
   get isHealthy(): boolean {
-    const { leaseMs } = this.#options;
-    return !this.#leading || performance.now() - this.#renewedAt < leaseMs + 20_000;
+    return !this.#holding || performance.now() - this.#attemptedAt < this.#options.leaseMs + 20_000;
+  }
+
+  /** The `Fence` of the leader's clients. It aborts a write that is still under way at the renew deadline. */
+  async fence<T>(signal: AbortSignal, write: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    while (!this.isLeader) {
+      if (signal.aborted) throw new Error('not sent, because the leader lease could not be renewed');
+      await sleep(100, signal);
+    }
+    const pause = new AbortController();
+    this.#writes.add(pause);
+    try {
+      return await write(AbortSignal.any([signal, pause.signal]));
+    } finally {
+      this.#writes.delete(pause);
+    }
   }
 
   /** Resolves to true once this process is the leader, or to false if the signal aborts first. */
@@ -89,7 +107,7 @@ export class LeaderElector {
     this.#stopped.abort();
     await this.#renewing;
     const lease = this.#observed?.lease;
-    if (!this.#leading || lease === undefined) {
+    if (!this.#holding || lease === undefined) {
       return;
     }
     this.#follow();
@@ -107,65 +125,62 @@ export class LeaderElector {
 
   #lead(): void {
     const { name, log } = this.#options;
-    this.#leading = true;
-    this.#client.metrics.leader.set({ name }, 1);
+    this.#holding = true;
     log?.info({ lease: name, identity: this.identity }, 'Acquired the leader lease');
     this.#renewing = this.#renew(this.#stopped.signal);
   }
 
   #follow(): void {
-    this.#leading = false;
+    this.#holding = false;
+    this.#stopWriting();
+  }
+
+  #stopWriting(): void {
+    clearTimeout(this.#overdue);
     this.#client.metrics.leader.set({ name: this.#options.name }, 0);
+    for (const write of this.#writes) write.abort(new Error('aborted, because the leader lease could not be renewed'));
+  }
+
+  /** @param at when the renewal was sent, since a candidate may have observed it from then on */
+  #renewed(at: number): void {
+    const { name, log, renewDeadlineMs } = this.#options;
+    this.#renewedAt = at;
+    const leftMs = at + renewDeadlineMs - performance.now();
+    if (leftMs <= 0) return;
+    if (this.#paused) log?.info({ lease: name }, 'Renewed the leader lease, resuming');
+    this.#paused = false;
+    this.#client.metrics.leader.set({ name }, 1);
+    clearTimeout(this.#overdue);
+    this.#overdue = setTimeout(() => {
+      this.#paused = true;
+      log?.warn({ lease: name }, 'Failed to renew the leader lease in time, pausing all writes');
+      this.#stopWriting();
+    }, leftMs).unref();
   }
 
   async #renew(stopped: AbortSignal): Promise<void> {
-    const { renewDeadlineMs, retryMs, log, name } = this.#options;
-    for (;;) {
+    const { retryMs, log, name } = this.#options;
+    while (this.#holding) {
       await sleep(retryMs, stopped);
-      if (stopped.aborted) {
-        return;
-      }
-      // After a stall beyond the deadline, another process may have led. Step down instead of renewing.
-      const late = performance.now() - this.#renewedAt > renewDeadlineMs;
-      const renewed = !late && (await this.#attempt());
-      if (stopped.aborted) {
-        return;
-      }
-      const taken = this.#observed !== undefined && specOf(this.#observed.lease).holderIdentity !== this.identity;
-      if (late || (!renewed && (taken || performance.now() - this.#renewedAt > renewDeadlineMs))) {
-        this.#follow();
-        log?.error({ lease: name, identity: this.identity }, 'Lost the leader lease, stopping');
-        this.#options.onLost();
-        return;
-      }
+      if (!stopped.aborted) await this.#attempt();
+      if (stopped.aborted) return;
     }
+    log?.error({ lease: name, identity: this.identity }, 'Lost the leader lease, stopping');
+    this.#options.onLost();
   }
 
   async #attempt(): Promise<boolean> {
     const started = performance.now();
-    this.#renewDeadline = this.#leading
-      ? AbortSignal.timeout(Math.max(1, Math.ceil(this.#renewedAt + this.#options.renewDeadlineMs - started)))
-      : undefined;
+    this.#attemptedAt = started;
     try {
-      if (this.#leading && this.#observed !== undefined) {
-        const renewed = await this.#renewFast(this.#observed.lease);
-        if (renewed) {
-          this.#renewedAt = started;
-          return true;
-        }
-        this.#client.metrics.leaderSlowpath.inc({ name: this.#options.name });
-      }
-      const won = await this.#takeOrRenew();
-      if (won) {
-        this.#renewedAt = started;
-      }
+      const won = (this.#holding && (await this.#renewFast(this.#observed!.lease))) || (await this.#takeOrRenew());
+      if (won) this.#renewed(started);
+      else this.#follow();
       return won;
     } catch (error) {
       const race = error instanceof KubeApiError && (error.isConflict || error.isAlreadyExists);
       this.#options.log?.[race ? 'debug' : 'warn']({ err: error }, 'Failed to acquire or renew the leader lease');
       return false;
-    } finally {
-      this.#renewDeadline = undefined;
     }
   }
 
@@ -176,15 +191,19 @@ export class LeaderElector {
       return true;
     } catch (error) {
       if (error instanceof KubeApiError && (error.isConflict || error.isNotFound)) {
+        this.#client.metrics.leaderSlowpath.inc({ name: this.#options.name });
         return false;
       }
       throw error;
     }
   }
 
+  /** Returns false if another process holds the lease, or may have held it since this process did. */
   async #takeOrRenew(): Promise<boolean> {
     const { namespace, name, leaseMs } = this.#options;
     const lease = await this.#client.get(LEASES, { namespace, name }, this.#limits());
+    // Another process may have led and gone, unless the lease was deleted before it could expire.
+    if (this.#holding && (lease ? specOf(lease).holderIdentity !== this.identity : !this.isLeader)) return false;
     const now = this.#time();
     const ownSpec = { holderIdentity: this.identity, leaseDurationSeconds: Math.ceil(leaseMs / 1000), renewTime: now };
     if (lease === undefined) {
@@ -240,8 +259,7 @@ export class LeaderElector {
   }
 
   #limits(): RequestOptions {
-    const timeoutMs = Math.max(1_000, this.#options.renewDeadlineMs / 2);
-    return this.#renewDeadline === undefined ? { timeoutMs } : { timeoutMs, signal: this.#renewDeadline };
+    return { timeoutMs: Math.max(1_000, this.#options.renewDeadlineMs / 2) };
   }
 
   #jittered(): number {

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { OPERATOR_URI } from '@quorum-operator/common/base/names.ts';
 import { type Ca, createCa, type IssuedCertificate, issueCertificate } from '@quorum-operator/common/formats/x509.ts';
+import type { Fence } from '@quorum-operator/common/kube/client.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GatewayClient, type GatewayTarget } from './client.ts';
 import { operatorCredentials } from './credentials.ts';
@@ -20,9 +21,10 @@ const requests: { serial: string; socket: number | undefined; body: string; url:
 const newCa = (commonName: string) => createCa({ commonName, now, days: 1 });
 const leaf = (by: Ca, uris: string[], dnsNames: string[] = []) =>
   issueCertificate({ ca: by, now, days: 1, commonName: 'x', uris, dnsNames, usages: ['server', 'client'] });
-const client = (use: () => IssuedCertificate | undefined, timeoutMs = 30_000) =>
+const client = (use: () => IssuedCertificate | undefined, timeoutMs = 30_000, fence?: Fence) =>
   new GatewayClient({
     timeoutMs,
+    fence,
     credentials: () => {
       const pair = use();
       return pair && { certificate: pair.certificatePem, key: pair.keyPem };
@@ -121,6 +123,20 @@ describe('the ops port client', () => {
   it('times out without a response', async () => {
     const gateways = client(() => credentials, 300);
     await expect(gateways.consensus(target, 'admin_peers')).rejects.toMatchObject({ kind: 'unreachable' });
+    await gateways.close();
+  });
+
+  it('reads, but changes no peer or vote, while its fence is closed', async () => {
+    const gateways = client(
+      () => credentials,
+      30_000,
+      () => Promise.reject(new Error('closed')),
+    );
+    const before = requests.length;
+    for (const method of ['admin_addPeer', 'admin_removePeer', 'istanbul_propose', 'istanbul_discard'] as const)
+      await expect(gateways.consensus(target, method)).rejects.toMatchObject({ kind: 'unreachable' });
+    expect(requests).toHaveLength(before);
+    expect(await gateways.consensus(target, 'net_peerCount')).toBe('0x3');
     await gateways.close();
   });
 

@@ -17,12 +17,16 @@ import {
   nodeStatusSchema,
 } from '@quorum-operator/common/contracts/status.ts';
 import { type TesseraStatus, tesseraStatusSchema } from '@quorum-operator/common/contracts/tessera-status.ts';
+import type { Fence } from '@quorum-operator/common/kube/client.ts';
 import { Agent, request } from 'undici';
 import type { z } from 'zod';
 import { GatewayError } from './errors.ts';
 
 /** Timeout for evidence requests. The gateway's self-tests take seconds on a busy host. */
 const EVIDENCE_MS = 15_000;
+
+/** The methods that change a node's peers or votes. */
+const WRITES = new Set<ConsensusMethod>(['admin_addPeer', 'admin_removePeer', 'istanbul_discard', 'istanbul_propose']);
 
 export interface GatewayTarget {
   /** The pod's IP address. A Service would hide pods that are not ready. */
@@ -44,10 +48,18 @@ export interface ClientCredentials {
 export interface GatewayClientOptions {
   /** Called before each request, so it should cache. New credentials apply from the next request. */
   readonly credentials: () => Promise<ClientCredentials | undefined> | ClientCredentials | undefined;
+  /** Guards the calls that change a node. */
+  readonly fence?: Fence | undefined;
   /** Timeout to connect, and again to receive the response. Default 3000. */
   readonly timeoutMs?: number;
   /** Maximum response size. Default 4 MiB. */
   readonly maxResponseBytes?: number;
+}
+
+interface SendOptions {
+  readonly body?: unknown;
+  readonly deadlineMs?: number;
+  readonly isWrite?: boolean;
 }
 
 /** Connection pool for one organization's CA bundle and the operator's certificate. Replaced when either changes. */
@@ -82,12 +94,15 @@ export class GatewayClient {
   }
 
   async evidence(target: GatewayTarget): Promise<Evidence> {
-    return this.#json(evidenceSchema, target, 'GET', '/evidence', undefined, EVIDENCE_MS);
+    return this.#json(evidenceSchema, target, 'GET', '/evidence', { deadlineMs: EVIDENCE_MS });
   }
 
   /** Probes connections from the pod. Takes as long as a dropped connection needs to time out. */
   async reach(target: GatewayTarget, targets: ReachRequest['targets']): Promise<readonly ReachEvidence[]> {
-    return this.#json(reachEvidenceSchema.array(), target, 'POST', '/reach', { targets }, EVIDENCE_MS);
+    return this.#json(reachEvidenceSchema.array(), target, 'POST', '/reach', {
+      body: { targets },
+      deadlineMs: EVIDENCE_MS,
+    });
   }
 
   /** Prometheus text format. */
@@ -97,7 +112,8 @@ export class GatewayClient {
 
   /** Returns the JSON-RPC result. An error from the node becomes a GatewayError of kind `rpc`. */
   async consensus(target: GatewayTarget, method: ConsensusMethod, params: readonly unknown[] = []): Promise<unknown> {
-    const response = await this.#json(consensusResponseSchema, target, 'POST', '/consensus', { method, params });
+    const options = { body: { method, params }, isWrite: WRITES.has(method) };
+    const response = await this.#json(consensusResponseSchema, target, 'POST', '/consensus', options);
     if ('error' in response) {
       throw new GatewayError(
         'rpc',
@@ -119,10 +135,9 @@ export class GatewayClient {
     target: GatewayTarget,
     method: 'GET' | 'POST',
     path: string,
-    body?: unknown,
-    deadlineMs?: number,
+    options?: SendOptions,
   ): Promise<T> {
-    const text = await this.send(target, method, path, body, deadlineMs);
+    const text = await this.send(target, method, path, options);
     const parsed = schema.safeParse(parseJson(text));
     if (parsed.success) return parsed.data;
     // Values are left out: they change with each response, and would rewrite the conditions that quote the message.
@@ -138,24 +153,27 @@ export class GatewayClient {
     target: GatewayTarget,
     method: 'GET' | 'POST',
     path: string,
-    body?: unknown,
-    deadlineMs = 2 * this.#timeoutMs,
+    { body, deadlineMs = 2 * this.#timeoutMs, isWrite = false }: SendOptions = {},
   ): Promise<string> {
     const host = isIPv6(target.address) ? `[${target.address}]` : target.address;
     const port = target.port ?? ports.ops;
     const dispatcher = await this.#agentOf(target);
     let response: Awaited<ReturnType<typeof request>>;
     let text: string;
-    try {
-      response = await request(`https://${host}:${port}${path}`, {
+    const send = (signal: AbortSignal): ReturnType<typeof request> =>
+      request(`https://${host}:${port}${path}`, {
         method,
         dispatcher,
         // undici uses this header as the TLS server name and for certificate verification.
         headers: { host: target.servername, ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
         headersTimeout: Math.max(this.#timeoutMs, deadlineMs / 2),
-        signal: AbortSignal.timeout(deadlineMs),
+        signal,
       });
+    const { fence } = this.#options;
+    const limit = AbortSignal.timeout(deadlineMs);
+    try {
+      response = await (fence && isWrite ? fence(limit, send) : send(limit));
       text = await response.body.text();
     } catch (error) {
       throw new GatewayError(

@@ -62,7 +62,7 @@ export async function startBundledOperator(cluster: BenchCluster, bundle: Bundle
       KUBERNETES_SERVICE_PORT: url.port,
       BENCH_SERVICE_ACCOUNT: folder,
       LOG_LEVEL: 'warn',
-      LEADER_ELECTION: 'false', // as in the baseline; on a busy host, a late renewal would stop the operator
+      LEADER_ELECTION: 'false', // as in the baseline
       HEALTH_PORT: String(health),
       METRICS_PORT: String(metrics),
     },
