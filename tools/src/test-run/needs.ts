@@ -12,6 +12,7 @@ import { kindObstacle } from '../cluster/kind.ts';
 import { localObstacle } from '../cluster/local/cluster.ts';
 import { possibleProvider } from '../cluster/provider.ts';
 import { goQuorumSource } from '../goquorum/source.ts';
+import { LONG_FILES } from './long-files.ts';
 import type { Project } from './projects.ts';
 import type { Need } from './skips.ts';
 
@@ -23,29 +24,6 @@ export interface Selection {
 
 const { env } = process;
 export const isNightly = (): boolean => env.QUORUM_NIGHTLY === '1';
-
-/** Files that run only in the release tier, or when they are named, to keep `.ci/run` under 55 minutes. */
-const LONG_FILES = [
-  // These compile large Go programs.
-  'e2e/src/cert-manager/cert-manager.api.test.ts',
-  'tools/src/monitoring/otelcol.integration.test.ts',
-  // These run under load or faults for a minute or more.
-  'e2e/src/chart/network-chart.api.test.ts',
-  'e2e/src/goquorum/mesh.integration.test.ts',
-  'e2e/src/payments/approved-files.integration.test.ts',
-  'e2e/src/payments/concurrency.integration.test.ts',
-  'e2e/src/payments/full-pool.integration.test.ts',
-  'e2e/src/payments/large-inputs.integration.test.ts',
-  'e2e/src/signer/big-run.integration.test.ts',
-  'cli/src/plan/operator.api.test.ts',
-  'operator/src/broken-tenant.api.test.ts',
-  'operator/src/hibernation.api.test.ts',
-  'operator/src/controllers/quorum-node/rollout/faults.api.test.ts',
-  'operator/src/sequences.api.test.ts',
-  'tools/src/monitoring/prometheus.integration.test.ts',
-  // Integration and API tests cover the same components.
-  ...['backup', 'checklist', 'healing', 'placement', 'tessera'].map((name) => `e2e/scenarios/${name}.e2e.test.ts`),
-];
 
 function inPath(...programs: string[]): () => Promise<boolean> {
   return async () => (await Promise.all(programs.map(findProgram))).every(Boolean);
