@@ -3,6 +3,7 @@ import { consensusDefaults } from '@quorum-operator/common/api/consortium.ts';
 import { hex } from '@quorum-operator/common/base/hex.ts';
 import type { Cluster } from '@quorum-operator/common/test/programs/cluster.ts';
 import { getItems } from '@quorum-operator/tools/cluster/kubectl.ts';
+import { enrolUsers } from '@quorum-operator/tools/demo/enrolment.ts';
 import type { Images } from '@quorum-operator/tools/demo/install.ts';
 import { CONSORTIUM, ORGANIZATIONS, organizationNamespace } from '@quorum-operator/tools/demo/network.ts';
 import { type Receipt, sendTransactions } from '@quorum-operator/tools/demo/transact.ts';
@@ -91,12 +92,15 @@ export async function sendWhile<T>(
   issuer: Issuer,
   action: () => Promise<T>,
 ): Promise<{ result: T; sent: number; receipts: Receipt[] }> {
+  const node = `${issuer.organization}-member`;
+  // Enrolments at one signer share a Job name, so the second sender's would delete the first's on a slow host.
+  await enrolUsers(cluster, images, issuer, node, ['rolling-a', 'rolling-b']);
   const receipts: Receipt[] = [];
   let [sent, over] = [0, false];
   const keepSending = async (user: string) => {
     while (!over) {
       sent += BATCH;
-      const sender = { user, node: `${issuer.organization}-member`, count: BATCH, everyMs: 1_000, timeoutSeconds: 420 };
+      const sender = { user, node, count: BATCH, everyMs: 1_000, timeoutSeconds: 420 };
       receipts.push(...(await sendTransactions(cluster, images, issuer, [sender])));
     }
   };
