@@ -121,7 +121,7 @@ async function pausedLeader() {
   return { ...parts, a, write, reconnect, written: () => fenced.get(CONFIGMAPS, metadata) };
 }
 
-it('holds writes while a renewal is overdue, and continues if nobody took the lease', async () => {
+it('holds writes while a renewal is overdue, and continues if no other process took the lease', async () => {
   const { a, write, written, reconnect, lease } = await pausedLeader();
   const waiting = write(50_000);
   await expect(write(QUICK.leaseMs)).rejects.toThrow('not sent');

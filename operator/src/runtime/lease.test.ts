@@ -18,7 +18,7 @@ async function leader() {
   const [client, onLost] = [overloaded(), vi.fn()];
   const elector = new LeaderElector(client, { namespace: 'n', name: 'l', onLost });
   expect(await elector.acquire(new AbortController().signal)).toBe(true);
-  return { elector, onLost, gauge: async () => (await client.metrics.leader.get()).values[0]?.value };
+  return { client, elector, onLost, gauge: async () => (await client.metrics.leader.get()).values[0]?.value };
 }
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
@@ -44,6 +44,15 @@ it('starts no write after a stall, even before any timer has fired', async () =>
   const write = vi.fn();
   await expect(elector.fence(AbortSignal.abort(), write)).rejects.toThrow('not sent');
   expect(write).not.toHaveBeenCalled();
+});
+
+it('exits after a minute without a renewal', async () => {
+  const { client, onLost } = await leader();
+  client.patch = () => Promise.reject(new Error('unreachable'));
+  await vi.advanceTimersByTimeAsync(59_000);
+  expect(onLost).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(4_000);
+  expect(onLost).toHaveBeenCalledOnce();
 });
 
 it('fails the liveness check only when a renewal never ends', async () => {

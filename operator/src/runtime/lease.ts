@@ -19,11 +19,17 @@ export interface LeaseOptions {
   renewDeadlineMs?: number;
   /** Delay between attempts. Defaults to 2 s. */
   retryMs?: number;
-  /** Called when another process has taken the lease. This process must exit, because its state in memory is outdated. */
+  /** Called when the lease is lost, but not after `release`. The process must exit, because its state is outdated. */
   onLost(): void;
   log?: Logger;
   now?: () => Date;
 }
+
+/**
+ * Time without a renewal after which a paused leader gives up the lease. Failing reconciles back off for up to 1000 s,
+ * so after a long outage only a new process retries them promptly.
+ */
+const GIVE_UP_MS = 60_000;
 
 type LeaseSpec = NonNullable<Lease['spec']>;
 
@@ -31,8 +37,7 @@ type LeaseSpec = NonNullable<Lease['spec']>;
  * Leader election with a Lease, as in client-go. A candidate takes the lease after observing no renewal for its whole
  * duration on the local monotonic clock, so host clocks need not agree.
  *
- * Unlike in client-go, a leader that cannot renew in time pauses its writes, and continues if nobody took the lease. A
- * restart would add its own load to the busy host or API server that caused the delay, and miss the deadline again.
+ * A leader that misses the renew deadline pauses its writes, and resumes after the next renewal (docs/adr/0030).
  */
 export class LeaderElector {
   readonly identity: string;
@@ -164,6 +169,7 @@ export class LeaderElector {
       await sleep(retryMs, stopped);
       if (!stopped.aborted) await this.#attempt();
       if (stopped.aborted) return;
+      if (!this.isLeader && performance.now() - this.#renewedAt > GIVE_UP_MS) this.#follow();
     }
     log?.error({ lease: name, identity: this.identity }, 'Lost the leader lease, stopping');
     this.#options.onLost();
